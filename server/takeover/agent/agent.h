@@ -70,6 +70,8 @@ struct agent {
 
   bool disks_silent; /* no keys were read, so the disks get more time */
 
+  const char *failed_assertion; /* the last one that was logged */
+
   /* Of one attempt. */
   int lock;
   bool attaching;
@@ -109,6 +111,9 @@ bool announce_as (enum tl_level level, const struct agent *a,
 /* Record the FAILURE of a step; TL_RESULT_FAILED. */
 enum tl_result fail (struct agent *a, int status, const char *format, ...)
     __attribute__ ((format (printf, 3, 4)));
+
+/* False if an assertion forbids the step.  That is logged, but not repeated. */
+bool step_is_permitted (struct agent *a, struct tl_decision decision);
 
 /* ---- node.c ---- */
 

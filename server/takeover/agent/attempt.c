@@ -151,18 +151,19 @@ decide (struct agent *a)
     if (a->pools[p].log_removed)
       pools_remove (a, p);
   node_look (a);
-  if (t->goal == TL_GOAL_FAILOVER && t->accepts_loss && !t->progress.promoted)
+  if (t->task.goal == TL_GOAL_FAILOVER && t->task.accepts_loss &&
+      !t->progress.promoted)
     add_reported_pools (a);
   tl_takeover_note_mark (t);
-  if (t->power == TL_POWER_COMMAND || t->fence == TL_FENCE_COMMAND)
+  if (t->task.power == TL_POWER_COMMAND || t->fence == TL_FENCE_COMMAND)
     node_look_at_others (a);
   for (unsigned p = 0; p < t->n_pools; p++)
-    if (!t->pools[p].settled)
+    if (!t->pools[p].progress.settled)
       pool_look (a, p, false);
-  t->aborting = machine_is_aborting (a->keys);
-  t->stopped = a->options.follow && services_are_stopped ();
+  t->host.aborting = machine_is_aborting (a->keys);
+  t->host.stopped = a->options.follow && services_are_stopped ();
   write_through_facts (a, &through);
-  t->drains = tl_write_through_before_serving (&through, t);
+  t->derived.drains = tl_write_through_before_serving (&through, t);
   return tl_takeover_next (t);
 }
 
@@ -170,7 +171,7 @@ decide (struct agent *a)
 static void
 carry_power (struct agent *a)
 {
-  uint64_t *view = &a->facts.powered_off_in;
+  uint64_t *view = &a->facts.memory.powered_off_in;
 
   if (*view == 0)
     *view = machine_load_power_off (a->lock, a->keys.own);
@@ -184,21 +185,18 @@ attempt (struct agent *a, enum tl_goal goal)
 {
   struct tl_decision decision;
 
-  a->facts.goal = goal;
+  a->facts.task.goal = goal;
   carry_power (a);
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
     struct tl_pool_facts *pool = &a->pool_facts[p];
 
-    *pool = (struct tl_pool_facts){.guid = pool->guid,
-                                   .identified = pool->identified,
-                                   .label = pool->label,
-                                   .layout = pool->layout,
-                                   .log = pool->log,
-                                   .marked = pool->marked,
-                                   .old_key = true,
-                                   .claim = pool->claim,
-                                   .leaves = pool->leaves,
-                                   .n_leaves = pool->n_leaves};
+    /* The attempt looks for itself where each pool is, and what the log says.
+     */
+    pool->place = TL_POOL_AWAY;
+    pool->suspended = pool->unlabelled = false;
+    pool->old_key = true;
+    pool->memory.peer_lacked_in = pool->memory.imported_txg = 0;
+    pool->progress = (struct tl_pool_attempt){0};
   }
   for (bool done = true; done;) {
     int64_t began = machine_now ();
@@ -207,9 +205,14 @@ attempt (struct agent *a, enum tl_goal goal)
     a->failure_status = TL_DONE;
     if (decision.step == TL_STEP_WAIT || decision.step == TL_STEP_REFUSE)
       a->obstacle = decision.reason;
-    if (decision.step == TL_STEP_NOTHING || decision.step == TL_STEP_WAIT ||
-        decision.step == TL_STEP_REFUSE)
+    if (tl_step_ends_attempt (decision.step))
       break;
+    /* As after any step that fails, a move then serves the pools here again. */
+    if (!step_is_permitted (a, decision)) {
+      a->obstacle = decision.reason = TL_BECAUSE_ASSERTION;
+      fail (a, TL_FAILED, "%s", tl_reason_text (decision.reason));
+      break;
+    }
     done = step (a, decision);
     if (decision.step == TL_STEP_POWER_OFF)
       carry_power (a);
@@ -224,18 +227,19 @@ void
 attempt_say_times (const struct agent *a)
 {
   const int64_t *spent = a->spent;
-  int64_t all = 0, fence = 0;
+  int64_t fence = spent[TL_STEP_REGISTER] + spent[TL_STEP_CONFIRM] +
+                  spent[TL_STEP_READ_KEYS] + spent[TL_STEP_PREEMPT] +
+                  spent[TL_STEP_RESERVE] + spent[TL_STEP_POWER_OFF];
+  int64_t all = 0;
 
   if (spent[TL_STEP_IMPORT] + spent[TL_STEP_IMPORT_FORCED] == 0 ||
       a->options.dry_run)
     return;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
-    if (!a->pool_facts[p].usable)
+    if (!a->pool_facts[p].progress.usable)
       return;
-  for (enum tl_step s = 0; s < TL_STEPS; s++) {
+  for (enum tl_step s = 0; s < TL_STEPS; s++)
     all += spent[s];
-    fence += s >= TL_STEP_REGISTER && s <= TL_STEP_POWER_OFF ? spent[s] : 0;
-  }
   inform ("took over in %d ms: attach %d, labels %d, fence %d, import %d, "
           "services %d, write-through %d",
           (int)all, (int)(spent[TL_STEP_BEGIN_ATTACH] + spent[TL_STEP_ATTACH]),

@@ -46,8 +46,8 @@ claims_format (const struct watcher *w)
   char *text;
 
   for (unsigned p = 0; p < a->facts.n_pools; p++)
-    json_array_append_new (
-        pools, entry_json (pool_entry_of (a, p), a->pool_facts[p].claim));
+    json_array_append_new (pools, entry_json (pool_entry_of (a, p),
+                                              a->pool_facts[p].memory.claim));
   all = json_pack ("{s:i, s:o, s:I, s:o}", "version", POOLS_FILE_VERSION, "key",
                    tl_decimal_json (a->keys.own), "reset",
                    (json_int_t)w->reset_at, "pools", pools);
@@ -69,14 +69,14 @@ load (struct agent *a, struct pools_file *file)
   free (text);
   for (unsigned i = 0; i < file->n && file->key == a->keys.own; i++) {
     struct pool_entry entry = entry_of_json (file->pools[i].entry);
-    int p = a->facts.named ? pools_find (a, entry.guid)
-                           : pools_add_entry (a, &entry);
+    int p = a->facts.task.named ? pools_find (a, entry.guid)
+                                : pools_add_entry (a, &entry);
 
     if (p == -1)
       continue;
-    a->pool_facts[p].claim = file->pools[i].claim;
+    a->pool_facts[p].memory.claim = file->pools[i].claim;
     /* An agent that restarts beside a suspended pool may get no GUID. */
-    a->pool_facts[p].identified |= a->pool_facts[p].claim != 0;
+    a->pool_facts[p].identified |= a->pool_facts[p].memory.claim != 0;
   }
   return exists;
 }

@@ -18,16 +18,16 @@ act (struct watcher *w, struct tl_decision decision)
   case TL_STEP_MOVE:
     tl_log (TL_WARNING, "%s: moving the pools",
             tl_reason_text (decision.reason));
-    tl_served_note_move (&w->turn, decision.reason);
+    tl_served_note_move (w->turn, decision.reason);
     start_worker (w, TL_GOAL_LEAVE);
     return;
   case TL_STEP_WITHDRAW:
     tl_log (TL_WARNING, "%s", tl_reason_text (decision.reason));
-    if (!w->a->facts.stopped)
+    if (!w->a->facts.host.stopped)
       services_stop (w->a, false);
     w->withdrawn = true;
     w->withdraw_at = w->now + PATIENCE / 2;
-    if (!w->turn.unserved)
+    if (!w->turn->unserved)
       worker_soon (w, false);
     return;
   case TL_STEP_GIVE_BACK:
@@ -59,14 +59,14 @@ tell_manager (struct watcher *w, struct tl_decision decision, int64_t began)
       w->a->facts.fence != TL_FENCE_OFF)
     text = "this node is Primary, but the volume names no pool";
   else if (decision.reason == TL_BECAUSE_SERVES)
-    text = w->turn.unserved || w->a->facts.served.missing
+    text = w->turn->unserved || w->a->facts.derived.served.missing
                ? "this machine serves, but not everything: see the log"
                : "this machine serves";
   else if (decision.reason == TL_BECAUSE_PEER_SERVES)
     text = "the other machine serves";
   else if (w->worker.job.id && w->worker_goal == TL_GOAL_FOLLOW)
     text = "this machine is taking over";
-  machine_tell_manager (ready || w->turn.tried, text);
+  machine_tell_manager (ready || w->turn->tried, text);
 }
 
 static struct tl_decision
@@ -78,15 +78,18 @@ decide (struct watcher *w)
   a->facts.n_others = 0;
   decision = tl_takeover_next (&a->facts);
   /* The other nodes are asked only when they matter (T5), and last (T15). */
-  if (decision.step >= TL_STEP_ANNOUNCE_RESET ||
+  if (tl_step_is_of_reset (decision.step) ||
       decision.reason == TL_BECAUSE_NFS_HANGS) {
     node_look_at_others (a);
     decision = tl_takeover_next (&a->facts);
   }
-  if (decision.step < TL_STEP_ANNOUNCE_RESET)
-    a->facts.reset = 0;
-  else if (decision.step == TL_STEP_ANNOUNCE_RESET && !a->facts.reset)
-    a->facts.reset = machine_random ();
+  /* An abort would look like a hang to the sentinel, which may reset. */
+  if (!step_is_permitted (a, decision))
+    decision = (struct tl_decision){TL_STEP_WAIT, TL_BECAUSE_ASSERTION, 0};
+  if (!tl_step_is_of_reset (decision.step))
+    a->facts.memory.reset = 0;
+  else if (decision.step == TL_STEP_ANNOUNCE_RESET && !a->facts.memory.reset)
+    a->facts.memory.reset = machine_random ();
   return decision;
 }
 
@@ -124,7 +127,7 @@ dry_run (struct watcher *w)
 int
 goal_follow (struct agent *a)
 {
-  struct watcher w = {.a = a};
+  struct watcher w = {.a = a, .turn = &a->facts.memory.turn};
   struct tl_decision last = {TL_STEP_NOTHING, TL_BECAUSE_NONE, 0};
   int64_t began = machine_now ();
 
@@ -134,18 +137,19 @@ goal_follow (struct agent *a)
     return dry_run (&w);
   machine_lock_memory ();
   stop_recall (a);
-  a->facts.started_at = machine_uptime ();
+  a->facts.memory.started_at = machine_uptime ();
   for (;;) {
     struct tl_decision next;
-    bool changed, idle, had_pool = a->facts.serving;
+    bool changed, idle, had_pool = a->facts.derived.serving;
 
     look_all (&w);
     /* The role may have arrived between the looks at the node and the pools. */
-    if (a->facts.serving && !had_pool && a->facts.node.peer_role == TL_PRIMARY)
+    if (a->facts.derived.serving && !had_pool &&
+        a->facts.node.peer_role == TL_PRIMARY)
       look_all (&w);
-    a->facts.running_for = w.now - began;
+    a->facts.derived.running_for = w.now - began;
     next = decide (&w);
-    idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
+    idle = tl_step_is_idle (next.step);
     replay_turn (&w, idle);
     write_through_turn (&w, idle);
     proof_turn (&w, idle);
@@ -156,7 +160,7 @@ goal_follow (struct agent *a)
     w.keys_are_new = false;
     changed = next.step != last.step || next.reason != last.reason;
     if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason) &&
-        !a->facts.leaving)
+        !a->facts.host.leaving)
       tl_log (is_routine (next.reason) ? TL_INFO : TL_WARNING, "waiting: %s",
               tl_reason_text (next.reason));
     if (changed || w.now >= w.report_at)

@@ -169,7 +169,7 @@ fence_disks (struct agent *a, struct tl_decision decision)
   struct labelled *pool = &a->pools[decision.pool].is;
   enum tl_result *results = allocate (pool->n, sizeof *results);
   bool *use = allocate (pool->n, sizeof *use);
-  bool watches = a->facts.goal == TL_GOAL_WATCH, all = true;
+  bool watches = a->facts.task.goal == TL_GOAL_WATCH, all = true;
   int64_t limit = DISK_LIMIT;
   unsigned n = 0;
 

@@ -43,7 +43,7 @@ goal_begin (struct agent *a)
     return stop (a->node.trouble.status == TL_UNREACHABLE ? TL_UNREACHABLE
                                                           : TL_FAILED,
                  "%s", a->node.trouble.text);
-  a->facts.named =
+  a->facts.task.named =
       by_hand && (a->options.n_pools > 0 || a->facts.fence == TL_FENCE_OFF);
   pools_add_typed (a);
   return TL_DONE;
@@ -134,7 +134,7 @@ count_usable (const struct agent *a)
   unsigned n = 0;
 
   for (unsigned p = 0; p < a->facts.n_pools; p++)
-    n += a->pool_facts[p].usable;
+    n += a->pool_facts[p].progress.usable;
   return n;
 }
 
@@ -177,7 +177,7 @@ static bool
 leaves_only_datasets (const struct agent *a)
 {
   for (unsigned p = 0; p < a->facts.n_pools; p++)
-    if (!a->pool_facts[p].usable || !a->pools[p].unmounted)
+    if (!a->pool_facts[p].progress.usable || !a->pools[p].unmounted)
       return false;
   return !a->share_failed && !a->unrecorded;
 }
@@ -233,7 +233,7 @@ goal_take_back (struct agent *a)
 {
   struct tl_decision end;
 
-  a->serves_again = a->facts.named = true;
+  a->serves_again = a->facts.task.named = true;
   for (unsigned p = a->facts.n_pools; p-- > 0;)
     if (a->pools[p].export_hangs)
       pools_remove (a, p);
@@ -256,7 +256,7 @@ list_pools (struct agent *a)
 {
   struct tl_kernel_pools kernel;
 
-  if ((a->facts.named && a->facts.fence == TL_FENCE_OFF) ||
+  if ((a->facts.task.named && a->facts.fence == TL_FENCE_OFF) ||
       pools_add_imported (a))
     return true;
   kernel = machine_kernel_pools ();
@@ -274,7 +274,7 @@ find_holder (struct agent *a, enum tl_goal goal)
 
   if (held && a->options.dry_run)
     inform ("a pool is busy, and could not move now: %s", a->holder);
-  a->facts.held = held && !a->options.dry_run;
+  a->facts.host.held = held && !a->options.dry_run;
 }
 
 int
@@ -286,18 +286,18 @@ goal_give (struct agent *a, enum tl_goal goal)
   bool stopped = services_are_stopped ();
   int status;
 
-  a->facts.forced = a->options.force;
-  a->facts.served.nobody = report_of_own_agent (a)->clients.nobody;
-  a->facts.needs_agent = !a->options.other && own_agent_runs (a);
+  a->facts.task.forced = a->options.force;
+  a->facts.derived.served.nobody = report_of_own_agent (a)->clients.nobody;
+  a->facts.task.needs_agent = !a->options.other && own_agent_runs (a);
   /* Before the list, which shows a pool only after its import. */
-  a->facts.importing = machine_is_importing ();
-  a->facts.listed = list_pools (a);
+  a->facts.host.importing = machine_is_importing ();
+  a->facts.host.listed = list_pools (a);
   /* T14 needs the GUIDs. */
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->facts.node.peer_role == TL_PRIMARY && a->facts.peer.current)
       a->pool_facts[p].guid = a->pools[p].is.guid =
           pool_guid (a->pools[p].is.name);
-  if (a->facts.named && a->facts.n_pools > named)
+  if (a->facts.task.named && a->facts.n_pools > named)
     return stop (TL_FAILED,
                  "pool %s also has its log on the volume: name it too, or omit "
                  "--pool. Nothing was changed",
@@ -323,7 +323,8 @@ goal_give (struct agent *a, enum tl_goal goal)
     return explain (a, end);
   status = a->failure_status;
   memcpy (failure, a->failure, sizeof failure);
-  if (end.step == TL_STEP_EXPORT)
+  /* A pool that stays busy can lead to a reboot, which no assertion may. */
+  if (end.step == TL_STEP_EXPORT && end.reason != TL_BECAUSE_ASSERTION)
     snprintf (a->holder, sizeof a->holder, "%.255s", failure);
   a->keeps_stop = stopped;
   tl_log (TL_WARNING, "the role was not handed over; %s",

@@ -102,7 +102,7 @@ static bool
 look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
 {
   const struct tl_pool_facts *facts = &w->a->pool_facts[p];
-  struct tl_hang *hang = &w->a->facts.hang;
+  struct tl_hang *hang = &w->a->facts.derived.hang;
   struct pool *pool = &w->a->pools[p];
   const struct range *devices = find_devices (w, pool->is.name);
   const struct inspection *inspected = w->inspector.result;
@@ -140,7 +140,7 @@ is_any_pool_slow (struct watcher *w, uint64_t step)
 
     machine_pending_txg (w->hangs.devices.pools[p].name, &txg);
     tl_progress_of_pool (pool, txg, (struct tl_pool_work){0}, false, step);
-    slow = slow || pool->txg_for >= w->a->facts.hang.timeout / 4;
+    slow = slow || pool->txg_for >= w->a->facts.derived.hang.timeout / 4;
     pool += pool + 1 < w->hangs.all + POOLS_MAX;
   }
   return slow;
@@ -176,7 +176,7 @@ look_at_nfs (struct watcher *w, bool judged, bool slow_pool, uint64_t step)
 {
   enum tl_service_state state = w->services[SERVICE_NFS].is.state;
   bool runs = state != TL_SERVICE_OFF && state != TL_SERVICE_STOPPED;
-  struct tl_hang *hang = &w->a->facts.hang;
+  struct tl_hang *hang = &w->a->facts.derived.hang;
   struct hangs *h = &w->hangs;
   bool calls = judged && (runs || h->nfs.seen.answers == TL_NO);
   struct tl_nfs_seen seen;
@@ -205,12 +205,13 @@ read_counters (struct watcher *w, uint64_t now)
   struct tl_takeover *t = &w->a->facts;
   struct hangs *h = &w->hangs;
   uint64_t step = tl_progress_step (&h->looked_at, now);
-  uint64_t before = tl_hang_lasts (&t->hang), doubt = t->hang.timeout / 4;
+  uint64_t before = tl_hang_lasts (&t->derived.hang),
+           doubt = t->derived.hang.timeout / 4;
   bool judged = tl_hang_is_judged (t), hung = h->text[0], quick = true;
 
   /* A link that drops ends no hang, and the other machine must not think so. */
   judged |= hung && t->node.role == TL_PRIMARY && t->node.suspended;
-  t->hang.pool_for = 0;
+  t->derived.hang.pool_for = 0;
   h->no_history = false;
   if (judged && w->now >= h->counted_at + PATIENCE) {
     h->counted_at = w->now;
@@ -225,17 +226,18 @@ read_counters (struct watcher *w, uint64_t now)
   if (hung && !h->text[0] && judged)
     tl_log (TL_NOTICE, "the hang has ended");
   /* The pool may be waiting for a disk that it has only just got. */
-  if (!h->hushed && t->hang.pool_for >= HUSH_AFTER)
+  if (!h->hushed && t->derived.hang.pool_for >= HUSH_AFTER)
     survey_soon (w, SURVEY_POOLS);
-  h->hushed = t->hang.pool_for >= HUSH_AFTER;
-  if (t->hang.moves && before < doubt && tl_hang_lasts (&t->hang) >= doubt)
+  h->hushed = t->derived.hang.pool_for >= HUSH_AFTER;
+  if (t->derived.hang.moves && before < doubt &&
+      tl_hang_lasts (&t->derived.hang) >= doubt)
     machine_count_inspections (true);
 }
 
 void
 hang_configure (struct agent *a)
 {
-  struct tl_hang *hang = &a->facts.hang;
+  struct tl_hang *hang = &a->facts.derived.hang;
 
   if (!a->node.answers)
     return;
@@ -252,5 +254,5 @@ hang_look (struct watcher *w, bool at_once)
   hang_configure (w->a);
   if (at_once || now >= w->hangs.looked_at + EVERY)
     read_counters (w, now);
-  tl_hang_note (t, &w->turn, now);
+  tl_hang_note (t, now);
 }

@@ -9,7 +9,7 @@ static void
 add_findings (const struct watcher *w, struct report_draft *draft)
 {
   const struct agent *a = w->a;
-  const struct tl_hang *hang = &a->facts.hang;
+  const struct tl_hang *hang = &a->facts.derived.hang;
   const struct hangs *h = &w->hangs;
 
   if (h->text[0]) {
@@ -48,12 +48,12 @@ hang_report (const struct watcher *w, struct report_draft *draft)
 
   add_findings (w, draft);
   report->hang.active = tl_fact_of (h->text[0]);
-  report->hang.pool_for = t->hang.pool_for;
-  report->hang.nfs_for = t->hang.nfs_for;
+  report->hang.pool_for = t->derived.hang.pool_for;
+  report->hang.nfs_for = t->derived.hang.nfs_for;
   report->uptime = machine_uptime ();
   /* Rounded up, since 0 seconds mean that there was none. */
-  if (t->since_reset < TL_RESET_EVERY)
-    report->since_reset = t->since_reset + TL_SECOND_MS;
+  if (t->derived.since_reset < TL_RESET_EVERY)
+    report->since_reset = t->derived.since_reset + TL_SECOND_MS;
   if (h->text[0] && h->nfs.seen.answers != TL_UNKNOWN) {
     report->services.nfs = health_word (TL_SERVICE_DOWN);
     report->services.nfs_text = h->text;

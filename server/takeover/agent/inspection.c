@@ -56,7 +56,7 @@ inspection_kept (const struct watcher *w)
 {
   struct tl_inspection last = last_inspection (w), kept = {0};
 
-  if (w->turn.primary
+  if (w->turn->primary
           ? last.required_as != TL_AS_PRIMARY
           : last.required_as != TL_AS_STANDBY || w->a->required.list ||
                 !report_has_pool (&w->a->node.peer))
@@ -78,9 +78,9 @@ inspection_complete (const struct watcher *w, struct inspection *result)
 {
   struct tl_inspection *is = &result->is, kept;
 
-  if (w->turn.primary ? result->requirements_size > 0
-                      : w->a->required.list != NULL) {
-    is->required_as = w->turn.primary ? TL_AS_PRIMARY : TL_AS_STANDBY;
+  if (w->turn->primary ? result->requirements_size > 0
+                       : w->a->required.list != NULL) {
+    is->required_as = w->turn->primary ? TL_AS_PRIMARY : TL_AS_STANDBY;
     return;
   }
   kept = inspection_kept (w);

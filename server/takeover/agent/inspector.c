@@ -39,19 +39,19 @@ circumstances (const struct watcher *w)
                            t->node.role,
                            t->node.connected,
                            t->fence,
-                           t->busy,
-                           w->turn.primary ? 0 : t->links.dead};
+                           t->host.busy,
+                           w->turn->primary ? 0 : t->host.links.dead};
   uint64_t sum = XXH64 (node, sizeof node, w->a->required.digest);
 
   for (unsigned p = 0; p < t->n_pools; p++) {
     const struct pool *pool = &a->pools[p];
-    const uint64_t facts[] = {
-        pool->is.guid,
-        pool->layout,
-        pool->scanned_layout,
-        t->pools[p].place,
-        t->pools[p].suspended,
-        t->pools[p].marked && t->pools[p].imported_txg == 0};
+    const uint64_t facts[] = {pool->is.guid,
+                              pool->layout,
+                              pool->scanned_layout,
+                              t->pools[p].place,
+                              t->pools[p].suspended,
+                              t->pools[p].memory.marked &&
+                                  t->pools[p].memory.imported_txg == 0};
 
     sum = XXH64 (facts, sizeof facts, sum);
     sum = XXH64 (pool->health, strlen (pool->health), sum);
@@ -178,7 +178,7 @@ reap (struct watcher *w)
 static bool
 must_be_quiet (const struct watcher *w)
 {
-  if (w->turn.primary)
+  if (w->turn->primary)
     return w->a->facts.node.suspended;
   return w->primary_lost_at && w->now < w->primary_lost_at + QUIET;
 }
@@ -202,7 +202,7 @@ may_start (const struct watcher *w, bool notes_change)
     return false;
   if (a->facts.fence == TL_FENCE_OFF)
     return a->node.config && a->node.config->arbiter_disks;
-  if (!w->turn.primary && w->now < in->peer_first &&
+  if (!w->turn->primary && w->now < in->peer_first &&
       inspect_peer_owes (&a->node, in->requests))
     return false;
   if (!require_is_complete (&w->a->required) ||
@@ -231,16 +231,16 @@ exchange_requirements (struct watcher *w)
   const struct tl_reported_requirements *peer =
       &report_of_peer (a)->requirements;
 
-  if (!w->turn.primary || a->facts.n_pools == 0)
+  if (!w->turn->primary || a->facts.n_pools == 0)
     require_set (&in->own, NULL);
   if (require_is_owed (&in->own, listener (a)))
     report_soon (w);
   /* An agent that hangs, or has restarted in a hang, cannot send them again. */
-  if (!w->turn.primary && report_has_pool (&a->node.peer) &&
+  if (!w->turn->primary && report_has_pool (&a->node.peer) &&
       peer->offered == 0 && require_is_complete (&w->a->required))
     return;
   if (!require_receive (&w->a->required,
-                        w->turn.primary ? &a->no_report.requirements : peer))
+                        w->turn->primary ? &a->no_report.requirements : peer))
     return;
   report_soon (w);
   if (require_is_complete (&w->a->required) &&

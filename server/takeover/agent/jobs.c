@@ -98,7 +98,7 @@ work_may_start (const struct watcher *w)
 {
   const struct work *change = &w->changer.work;
 
-  return !w->a->facts.busy &&
+  return !w->a->facts.host.busy &&
          (!change->job.id || w->inspector.requested ||
           has_silent_disk (&w->a->facts) || w->now >= change->began + PATIENCE);
 }

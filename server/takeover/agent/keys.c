@@ -22,22 +22,22 @@ keys_look_at_admission (struct agent *a, bool ends)
 {
   bool stored = machine_has_record (RECORD_ADMITTED, 0);
 
-  a->facts.admitted = stored && tl_takeover_stays_admitted (&a->facts);
-  if (stored && ends && !a->facts.admitted)
+  a->facts.memory.admitted = stored && tl_takeover_stays_admitted (&a->facts);
+  if (stored && ends && !a->facts.memory.admitted)
     machine_store (RECORD_ADMITTED, 0, NULL);
 }
 
 static bool
 admit (struct agent *a)
 {
-  a->facts.admitted = machine_store (RECORD_ADMITTED, 0, "");
-  if (a->facts.admitted)
-    a->facts.admits = a->facts.peer.report.announced;
+  a->facts.memory.admitted = machine_store (RECORD_ADMITTED, 0, "");
+  if (a->facts.memory.admitted)
+    a->facts.memory.admits = a->facts.peer.report.announced;
   else
     tl_log (TL_WARNING,
             "the peer may not reserve its disks: cannot write %s: %m",
             machine_record_name (RECORD_ADMITTED, 0));
-  return a->facts.admitted;
+  return a->facts.memory.admitted;
 }
 
 /* ---- The serving machine reserves ---- */
@@ -75,7 +75,7 @@ announce_registration (struct watcher *w)
       back_off (&w->holder.announce);
       return;
     }
-  a->facts.announced = machine_random ();
+  a->facts.memory.announced = machine_random ();
 }
 
 static void
@@ -94,8 +94,8 @@ hold (struct watcher *w, struct tl_decision decision)
   else if (!w->holder.registering_until)
     machine_store (RECORD_REGISTERING, 0, NULL);
   /* The standby waits for this report. */
-  a->facts.announced = 0;
-  a->facts.registering = w->holder.registering_until != 0;
+  a->facts.memory.announced = 0;
+  a->facts.derived.registering = w->holder.registering_until != 0;
   report_send (w, decision);
   report_soon (w);
   decision.step = TL_STEP_RESERVE;
@@ -122,7 +122,8 @@ act_locked (struct watcher *w, struct tl_decision decision)
     look_at_disks (w);
   }
   again = tl_takeover_next (&a->facts);
-  if (again.step != decision.step || again.pool != decision.pool)
+  if (again.step != decision.step || again.pool != decision.pool ||
+      !step_is_permitted (a, again))
     return;
   if (decision.step == TL_STEP_ADMIT) {
     if (!admit (a))
@@ -191,7 +192,7 @@ look_at_registration (struct watcher *w)
     h->registering_until = 0;
     machine_store (RECORD_REGISTERING, 0, NULL);
   }
-  w->a->facts.registering = h->registering_until != 0;
+  w->a->facts.derived.registering = h->registering_until != 0;
 }
 
 /* The worst disk that the keys show outside of this machine's reservation. */
@@ -231,12 +232,12 @@ static void
 look_at_abort (struct watcher *w)
 {
   struct agent *a = w->a;
-  bool before = a->facts.aborting;
+  bool before = a->facts.host.aborting;
 
   if (w->worker.job.id)
     return;
-  a->facts.aborting = w->turn.unserved && machine_is_aborting (a->keys);
-  if (!before || a->facts.aborting || !w->turn.unserved)
+  a->facts.host.aborting = w->turn->unserved && machine_is_aborting (a->keys);
+  if (!before || a->facts.host.aborting || !w->turn->unserved)
     return;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     a->pools[p].fresh = false;
@@ -247,20 +248,20 @@ void
 keys_look (struct watcher *w)
 {
   struct tl_takeover *t = &w->a->facts;
-  bool admitted = t->admitted;
+  bool admitted = t->memory.admitted;
 
   keys_look_at_admission (w->a, true);
-  if (admitted && !t->admitted && w->turn.primary)
+  if (admitted && !t->memory.admitted && w->turn->primary)
     worker_soon (w, false);
-  if (!t->admitted)
-    t->admits = 0;
-  if (t->announced && !tl_takeover_would_hold (t)) {
-    t->announced = 0;
+  if (!t->memory.admitted)
+    t->memory.admits = 0;
+  if (t->memory.announced && !tl_takeover_would_hold (t)) {
+    t->memory.announced = 0;
     report_soon (w);
   }
   look_at_registration (w);
   look_at_abort (w);
-  if (w->keys_are_new && !t->busy)
+  if (w->keys_are_new && !t->host.busy)
     look_for_gap (w);
   if (t->node.connected)
     w->holder.evict = (struct timer){0};
@@ -268,9 +269,9 @@ keys_look (struct watcher *w)
       !w->renewed_at)
     w->renewed_at = w->now;
   w->renewals = t->node.mark.renewals;
-  t->unrenewed_for = w->now - w->renewed_at;
-  t->evicted = w->now < w->holder.evict.at;
-  t->may_announce = w->now >= w->holder.announce.at;
+  t->derived.unrenewed_for = w->now - w->renewed_at;
+  t->derived.evicted = w->now < w->holder.evict.at;
+  t->derived.may_announce = w->now >= w->holder.announce.at;
   /* The standby has had its key until now. */
   if (t->peer.report.needs_key != w->peer_needs_key)
     look_at_disks_soon (w, 0);
@@ -286,9 +287,9 @@ keys_report (const struct watcher *w, struct report_draft *draft)
   const struct holder *h = &w->holder;
   bool earlier = tl_takeover_peer_reports (t) && !tl_takeover_peer_admits (t);
 
-  if (t->admitted && !w->turn.primary)
+  if (t->memory.admitted && !w->turn->primary)
     report_found (draft, TL_FINDING_BUSY, "%s", "");
-  if (!h->gap[0] || !w->turn.primary || t->fence != TL_FENCE_RESERVATION ||
+  if (!h->gap[0] || !w->turn->primary || t->fence != TL_FENCE_RESERVATION ||
       t->peer.other_fence)
     return;
   if (h->gap_is_foreign)

@@ -189,7 +189,7 @@ leave_settle_logs (struct agent *a, enum tl_goal goal)
 
   if (a->facts.fence == TL_FENCE_OFF)
     return true;
-  a->facts.goal = goal;
+  a->facts.task.goal = goal;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     pool_look (a, p, true);
   if (tl_takeover_next (&a->facts).step == TL_STEP_REFUSE)

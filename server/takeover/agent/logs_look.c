@@ -212,7 +212,7 @@ logs_look (struct change *c)
                         .listed = l->listed,
                         .logs = c->log_facts,
                         .n = l->n,
-                        .device = a->facts.device,
+                        .device = a->facts.host.device,
                         .taken = l->taken,
                         .failure = l->failure};
   if (l->goal == TL_LOGS_PAUSE) {

@@ -24,7 +24,7 @@ look_at_node (struct watcher *w)
   if (a->facts.fence != fence && !node_configure (a))
     tl_log (TL_WARNING, "%s", a->failure);
   w->node = *is;
-  a->facts.accepts_loss = a->node.accepts_loss;
+  a->facts.task.accepts_loss = a->node.accepts_loss;
   if (!w->stored && a->keys.own)
     claims_load (w);
   if (is->presence == TL_NODE_SILENT)
@@ -34,9 +34,9 @@ look_at_node (struct watcher *w)
     return;
   w->keys_at = w->refuse_at = 0;
   w->node_changed = true;
-  if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved))
+  if (is->role == TL_PRIMARY && (!w->turn->primary || w->turn->unserved))
     worker_soon (w, true);
-  tl_takeover_note_role (&w->turn, is, was.presence);
+  tl_takeover_note_role (w->turn, is, was.presence);
   /* Scan the disks while the node waits for its turn to ask the arbiter.  A
    * primary that returns may add a disk, and may be lost again between two
    * looks.
@@ -54,7 +54,7 @@ look_at_node (struct watcher *w)
 bool
 may_be_promoted (const struct watcher *w)
 {
-  return w->primary_lost_at && !w->turn.primary &&
+  return w->primary_lost_at && !w->turn->primary &&
          w->now < w->primary_lost_at + w->a->node.deadline / 4;
 }
 
@@ -85,12 +85,12 @@ look_at_pools (struct watcher *w)
       forget_keys (pool);
       w->keys_at = 0;
       /* F4 needs the labels after an import by hand. */
-      w->scan_wanted |= !a->facts.busy && a->facts.fence != TL_FENCE_OFF;
+      w->scan_wanted |= !a->facts.host.busy && a->facts.fence != TL_FENCE_OFF;
     }
     a->pools[p].served &= pool->place == TL_POOL_HERE;
     here = here || pool->place == TL_POOL_HERE;
   }
-  a->facts.serving = here && !w->withdrawn;
+  a->facts.derived.serving = here && !w->withdrawn;
 }
 
 /* A machine that resumes after a pause may have been fenced.  Its node needs a
@@ -127,7 +127,8 @@ look_at_disks (struct watcher *w)
     bool away = pool->place == TL_POOL_AWAY, answers = pool->n_leaves == 0;
 
     forget_keys (pool);
-    if (a->facts.busy && (away || node->role == TL_PRIMARY) && !node->suspended)
+    if (a->facts.host.busy && (away || node->role == TL_PRIMARY) &&
+        !node->suspended)
       continue;
     fence_disks (a,
                  (struct tl_decision){TL_STEP_READ_KEYS, TL_BECAUSE_NONE, p});
@@ -164,7 +165,7 @@ look_for_loss (struct watcher *w)
   if (lost && !w->lost_since && w->a->facts.fence != TL_FENCE_OFF)
     machine_count_inspections (true);
   track (w, &w->lost_since, lost);
-  w->a->facts.lost_for = lost ? w->now - w->lost_since : 0;
+  w->a->facts.derived.lost_for = lost ? w->now - w->lost_since : 0;
 }
 
 void
@@ -178,14 +179,14 @@ look_all (struct watcher *w)
   requests_look (w);
   look_at_node (w);
   maintenance_look (w);
-  if (machine_probe_peer (&w->a->node, &t->silence))
+  if (machine_probe_peer (&w->a->node, &t->host.silence))
     report_soon (w);
   /* After the node and before the pools, so that the report misses no import.
    */
-  t->busy = w->worker.job.id || machine_is_locked (VOLUME_LOCK);
-  t->exporting = !t->busy && machine_is_locked (EXPORT_LOCK);
-  t->busy |= t->exporting;
-  t->importing = machine_is_importing ();
+  t->host.busy = w->worker.job.id || machine_is_locked (VOLUME_LOCK);
+  t->host.exporting = !t->host.busy && machine_is_locked (EXPORT_LOCK);
+  t->host.busy |= t->host.exporting;
+  t->host.importing = machine_is_importing ();
   report_read (w->a);
   survey_turn (w);
   look_at_mark (w);
@@ -196,19 +197,19 @@ look_all (struct watcher *w)
   stop_look (w);
   look_at_duty (w);
   /* After a handover, F5 precedes the worker. */
-  if (!t->due || t->node.role != TL_PRIMARY || t->serving ||
+  if (!t->derived.due || t->node.role != TL_PRIMARY || t->derived.serving ||
       t->node.suspended || t->node.members > 1)
     look_at_disks (w);
   keys_look (w);
   look_for_loss (w);
-  tl_takeover_note_failure (t, &w->turn);
+  tl_takeover_note_failure (t);
   services_look (w);
   hang_look (w, false);
   served_look (w);
   inspector_turn (w);
   /* A clock that was set back by more than an hour does not block T4. */
   since_reset = machine_calendar () - w->reset_at;
-  t->since_reset =
+  t->derived.since_reset =
       (uint64_t)(since_reset < 0 ? -since_reset : since_reset) * TL_SECOND_MS;
   if (w->now >= w->store_at)
     claims_store (w);

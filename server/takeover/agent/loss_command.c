@@ -102,7 +102,7 @@ await_peer (struct agent *a)
 static void
 find_pools (struct agent *a)
 {
-  a->facts.named = false;
+  a->facts.task.named = false;
   claims_recall (a);
   report_borrow_pools (a);
   pools_add_imported (a);
@@ -116,8 +116,8 @@ goal_accept_loss (struct agent *a)
   struct tl_decision end = {0};
   bool again = true;
 
-  a->facts.accepts_loss = true;
-  a->facts.forced = a->options.force;
+  a->facts.task.accepts_loss = true;
+  a->facts.task.forced = a->options.force;
   for (unsigned i = 0; i < ATTEMPTS && again; i++) {
     uint64_t view = a->facts.node.view;
 

@@ -132,8 +132,8 @@ loss_turn (struct watcher *w, struct tl_decision next)
 
   log_refusal (w, next);
   update_copy (w);
-  if (a->facts.busy || !(own || (!a->facts.node.connected &&
-                                 loss_read (RECORD_PEER_LOSS, text))))
+  if (a->facts.host.busy || !(own || (!a->facts.node.connected &&
+                                      loss_read (RECORD_PEER_LOSS, text))))
     return;
   if (own && tl_takeover_peer_has_agent (&a->facts) &&
       a->node.peer.acknowledges_loss) {

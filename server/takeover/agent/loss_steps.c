@@ -43,9 +43,9 @@ static int
 ask_node (struct agent *a, bool fenced)
 {
   struct tl_operation promote = {.command = TL_CMD_PROMOTE,
-                                 .flags = TL_ACCEPT_LOSS |
-                                          (fenced ? TL_FENCED : 0) |
-                                          (a->facts.forced ? TL_FORCE : 0)};
+                                 .flags =
+                                     TL_ACCEPT_LOSS | (fenced ? TL_FENCED : 0) |
+                                     (a->facts.task.forced ? TL_FORCE : 0)};
   struct outcome end;
 
   for (unsigned p = 0; p < a->facts.n_pools && p < TL_MARK_POOLS; p++)
@@ -250,7 +250,8 @@ loss_retire_log (struct agent *a, unsigned p)
   if (!done)
     lack (a->missing, "pool %s is not served: %s", pool->name, a->failure);
   /* With -m, OpenZFS 2.1 drops the spares and caches: spa_tryimport. */
-  for (unsigned i = 0; i < pool->n && a->pool_facts[p].log_dropped; i++)
+  for (unsigned i = 0; i < pool->n && a->pool_facts[p].progress.log_dropped;
+       i++)
     if (pool->leaves[i].found && !is_listed (&listing, pool->disks[i].guid))
       machine_add_auxiliary (pool->name, &pool->disks[i], a->missing);
   listing_clear (&listing);
@@ -267,8 +268,8 @@ needed_no_log (const struct agent *a)
   for (unsigned p = 0; p < a->facts.n_pools && unused; p++) {
     struct log_count logs = listing_count_logs (&listing, a->pools[p].is.name);
 
-    unused =
-        a->pool_facts[p].usable && logs.all > 0 && logs.offline == logs.all;
+    unused = a->pool_facts[p].progress.usable && logs.all > 0 &&
+             logs.offline == logs.all;
   }
   listing_clear (&listing);
   return unused;

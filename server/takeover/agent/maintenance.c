@@ -10,7 +10,7 @@
 void
 maintenance_hear (struct agent *a)
 {
-  struct tl_maintenance *m = &a->facts.maintenance;
+  struct tl_maintenance *m = &a->facts.memory.maintenance;
 
   m->now = machine_now ();
   node_status_maintenance (&a->node, m);
@@ -35,9 +35,9 @@ recall (struct agent *a)
                                        milliseconds_in (record, "seconds"),
                                        status_is_true (record, "estimated")};
 
-  a->facts.maintenance.now = machine_now ();
+  a->facts.memory.maintenance.now = machine_now ();
   if (number_in (record, "version") == RECORD_VERSION && stored_at >= 0)
-    tl_maintenance_recall (&a->facts.maintenance, order,
+    tl_maintenance_recall (&a->facts.memory.maintenance, order,
                            machine_calendar () - stored_at);
   json_decref (record);
   free (text);
@@ -46,7 +46,7 @@ recall (struct agent *a)
 static void
 store (struct watcher *w)
 {
-  struct tl_maintenance_order order = order_of (w->a->facts.maintenance);
+  struct tl_maintenance_order order = order_of (w->a->facts.memory.maintenance);
   json_t *record = json_pack ("{s:o, s:f, s:b, s:i, s:I}", "number",
                               tl_decimal_json (order.number), "seconds",
                               (double)order.left / TL_SECOND_MS, "estimated",
@@ -67,7 +67,7 @@ store (struct watcher *w)
 static void
 note_change (struct watcher *w, struct tl_maintenance *was)
 {
-  const struct tl_maintenance *is = &w->a->facts.maintenance;
+  const struct tl_maintenance *is = &w->a->facts.memory.maintenance;
   bool lasts = tl_maintenance_left (is) > 0;
 
   if (is->number != was->number || is->until != was->until ||
@@ -83,7 +83,7 @@ void
 maintenance_look (struct watcher *w)
 {
   struct agent *a = w->a;
-  struct tl_maintenance *m = &a->facts.maintenance, was = *m;
+  struct tl_maintenance *m = &a->facts.memory.maintenance, was = *m;
 
   if (was.now == 0)
     recall (a);
@@ -108,7 +108,7 @@ maintenance_look (struct watcher *w)
 void
 maintenance_report (const struct agent *a, struct tl_agent_report *report)
 {
-  const struct tl_maintenance *m = &a->facts.maintenance;
+  const struct tl_maintenance *m = &a->facts.memory.maintenance;
   const struct tl_maintenance_order *theirs = &a->node.peer.order;
   uint64_t left = tl_maintenance_left (m);
 

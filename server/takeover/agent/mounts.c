@@ -142,7 +142,7 @@ visit_pool (struct pass *pass, struct agent *a, const struct pool *pool)
   bool done = true;
 
   pass->owed = text_in (entry, "unmounted");
-  pass->facts.complete = entry ? !a->facts.disturbed : pass->unfailed;
+  pass->facts.complete = entry ? !a->facts.host.disturbed : pass->unfailed;
   if (pass->owed[0] && is_undisturbed () && repair_pool (a, pool, pass->owed))
     pass->changed = true;
   if (a->facts.fence != TL_FENCE_OFF)
@@ -233,9 +233,10 @@ serves (const struct watcher *w)
 {
   const struct tl_takeover *t = &w->a->facts;
 
-  return (t->fence != TL_FENCE_OFF || w->lacking[0]) && !t->stopped &&
-         !t->leaving && t->node.role == TL_PRIMARY && t->serving && t->tried &&
-         !t->node.suspended && !t->busy && !t->importing && !w->hangs.hushed;
+  return (t->fence != TL_FENCE_OFF || w->lacking[0]) && !t->host.stopped &&
+         !t->host.leaving && t->node.role == TL_PRIMARY && t->derived.serving &&
+         t->memory.turn.tried && !t->node.suspended && !t->host.busy &&
+         !t->host.importing && !w->hangs.hushed;
 }
 
 bool
@@ -270,8 +271,8 @@ mounts_turn (struct watcher *w)
                                        .requested = n->requested,
                                        .peer = n->peer,
                                        .due = w->now >= n->due_at,
-                                       .unfailed = !w->turn.unserved &&
-                                                   !w->a->facts.owed};
+                                       .unfailed = !w->turn->unserved &&
+                                                   !w->a->facts.derived.owed};
 
     work_start (w, &n->work, &mounts_job, &input);
     n->requested = n->stirred = false;

@@ -9,7 +9,7 @@ node_look (struct agent *a)
   machine_node (&a->node);
   t->node = a->node.facts;
   report_look (a);
-  t->device = a->node.device;
+  t->host.device = a->node.device;
   if (!a->node.answers)
     return;
   t->fence = a->node.fence;

@@ -16,7 +16,7 @@ has_changed (const struct watcher *w)
   uint64_t request = machine_write_through_request ();
 
   if (request != w->changer.request ||
-      (a->facts.busy && !machine_is_locked (VOLUME_LOCK)))
+      (a->facts.host.busy && !machine_is_locked (VOLUME_LOCK)))
     return true;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->pool_facts[p].place == TL_POOL_HERE) {
@@ -34,8 +34,8 @@ times_a_fault (const struct watcher *w)
 {
   const struct tl_takeover *t = &w->a->facts;
 
-  return w->lost_since || t->served.faults ||
-         tl_hang_is_long (&t->hang, tl_hang_lasts (&t->hang));
+  return w->lost_since || t->derived.served.faults ||
+         tl_hang_is_long (&t->derived.hang, tl_hang_lasts (&t->derived.hang));
 }
 
 static int64_t
@@ -45,12 +45,12 @@ turn_at (const struct watcher *w, struct tl_decision decision)
   const int64_t timers[] = {w->keys_at, w->retry.at};
   int64_t now = machine_now (), at = w->report_at;
 
-  if (t->announced || decision.step == TL_STEP_GIVE_BACK ||
+  if (t->memory.announced || decision.step == TL_STEP_GIVE_BACK ||
       decision.step == TL_STEP_ADMIT)
     return now + SHORT_TURN;
   /* What one part learns from an event, another may use in the next turn. */
-  if (decision.step > TL_STEP_WAIT || t->on_trial || times_a_fault (w) ||
-      (w->woken && work_may_start (w)))
+  if (!tl_step_is_idle (decision.step) || t->derived.on_trial ||
+      times_a_fault (w) || (w->woken && work_may_start (w)))
     return now + GLANCE;
   for (size_t i = 0; i < sizeof timers / sizeof *timers; i++)
     if (timers[i] > w->now)

@@ -185,8 +185,8 @@ pools_keep_labelled (struct agent *a, const struct scan *log)
 
     pool->unlabelled = !scan_has_pool (log, a->pools[p].is.guid) ||
                        a->facts.node.mark.kind != TL_MARK_NONE;
-    if (!pool->unlabelled || pool->place != TL_POOL_AWAY || pool->marked ||
-        tl_takeover_remembers (&a->facts, pool))
+    if (!pool->unlabelled || pool->place != TL_POOL_AWAY ||
+        pool->memory.marked || tl_takeover_remembers (&a->facts, pool))
       continue;
     tl_log (TL_NOTICE, "forgetting pool %s: the volume does not name it",
             a->pools[p].is.name);
@@ -204,26 +204,27 @@ pools_read_log (struct agent *a)
   struct scan log = {0};
   char why[DISK_WHY];
 
-  if (a->facts.named && a->facts.n_pools == 0)
+  if (a->facts.task.named && a->facts.n_pools == 0)
     return TL_RESULT_DONE;
-  if (a->options.dry_run && a->facts.accepts_loss)
+  if (a->options.dry_run && a->facts.task.accepts_loss)
     return TL_RESULT_DONE;
   /* A dry run neither promotes nor attaches, so it misses no label.  Before a
    * move, the other machine has not exported its pools yet.
    */
-  if (a->options.dry_run && !a->facts.named &&
-      (!a->facts.device || a->facts.node.role != TL_PRIMARY)) {
-    if (a->facts.goal != TL_GOAL_TAKE) {
+  if (a->options.dry_run && !a->facts.task.named &&
+      (!a->facts.host.device || a->facts.node.role != TL_PRIMARY)) {
+    if (a->facts.task.goal != TL_GOAL_TAKE) {
       claims_recall (a);
       pools_add_marked (a);
     }
     return TL_RESULT_DONE;
   }
   if (mark != TL_MARK_LOST &&
-      !machine_scan_volume (a->options.timeout, &log, why) && !a->facts.named)
+      !machine_scan_volume (a->options.timeout, &log, why) &&
+      !a->facts.task.named)
     return fail (a, TL_FAILED, "cannot read the ZFS labels of the volume: %s",
                  why);
-  if (!a->facts.named) {
+  if (!a->facts.task.named) {
     if (!a->options.follow)
       claims_recall (a);
     pools_add_marked (a);
@@ -233,13 +234,13 @@ pools_read_log (struct agent *a)
     add_typed (a, &log);
   }
   for (unsigned i = 0; i < log.n; i++) {
-    bool wanted = !a->facts.named && mark == TL_MARK_NONE;
+    bool wanted = !a->facts.task.named && mark == TL_MARK_NONE;
     int p;
 
-    for (unsigned k = 0; k < a->facts.n_pools && a->facts.named; k++)
+    for (unsigned k = 0; k < a->facts.n_pools && a->facts.task.named; k++)
       wanted = wanted || strcmp (a->pools[k].is.name, log.pools[i].name) == 0;
     p = pools_find (a, log.pools[i].guid);
-    if (wanted && (p == -1 || !a->pool_facts[p].marked))
+    if (wanted && (p == -1 || !a->pool_facts[p].memory.marked))
       p = pools_add (a, log.pools[i].guid, log.pools[i].name);
     if (p != -1) {
       a->pools[p].is.log_label = log.pools[i].log_label;
@@ -247,12 +248,12 @@ pools_read_log (struct agent *a)
       a->pools[p].is.txg = log.pools[i].txg;
       memcpy (a->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
       /* As in pool_take_disks, if the scan came first. */
-      if (a->pool_facts[p].scanned &&
+      if (a->pool_facts[p].progress.scanned &&
           a->pool_facts[p].layout.txg < log.pools[i].txg)
         a->pool_facts[p].label = log.pools[i].log_label;
     }
   }
-  if (a->facts.named && a->facts.fence == TL_FENCE_COMMAND)
+  if (a->facts.task.named && a->facts.fence == TL_FENCE_COMMAND)
     claims_recall (a);
   scan_clear (&log);
   return TL_RESULT_DONE;
@@ -351,7 +352,7 @@ pool_look (struct agent *a, unsigned p, bool quick)
    * zpool gives the GUID only afterwards.
    */
   tl_takeover_place (facts, seen, quick || (pool->is.guid && !seen.guid));
-  facts->claim = tl_takeover_claim (&a->facts.node, facts);
+  facts->memory.claim = tl_takeover_claim (&a->facts.node, facts);
   if (a->facts.fence != TL_FENCE_OFF)
-    facts->imported_txg = pool_load_txg (a, p);
+    facts->memory.imported_txg = pool_load_txg (a, p);
 }

@@ -60,7 +60,8 @@ pool_take_disks (struct agent *a, unsigned p, const struct scan *scan)
     return false;
   }
   if (isdigit ((unsigned char)pool->is.name[0]) ||
-      (a->pool_facts[p].marked && a->pool_facts[p].place == TL_POOL_AWAY))
+      (a->pool_facts[p].memory.marked &&
+       a->pool_facts[p].place == TL_POOL_AWAY))
     memcpy (pool->is.name, found->name, sizeof found->name);
   a->pool_facts[p].guid = pool->is.guid = found->guid;
   layout->txg = found->layout.txg;

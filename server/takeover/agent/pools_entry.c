@@ -7,7 +7,7 @@ pool_entry_of (const struct agent *a, unsigned p)
   const struct pool *pool = &a->pools[p];
   struct pool_entry entry = {.guid = pool->is.guid,
                              .layout = pool->layout,
-                             .marked = a->pool_facts[p].marked,
+                             .marked = a->pool_facts[p].memory.marked,
                              .n_spares = pool->n_spares};
 
   memcpy (entry.name, pool->is.name, sizeof entry.name);
@@ -30,7 +30,7 @@ pools_add_entry (struct agent *a, const struct pool_entry *entry)
   if (p == -1)
     return -1;
   pool = &a->pools[p];
-  a->pool_facts[p].marked = entry->marked;
+  a->pool_facts[p].memory.marked = entry->marked;
   pool->layout = entry->layout;
   pool->n_spares = entry->n_spares;
   memcpy (pool->spares, entry->spares, sizeof pool->spares);

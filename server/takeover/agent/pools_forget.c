@@ -6,7 +6,8 @@
 bool
 pool_is_given_up (const struct agent *a, unsigned p)
 {
-  return a->pool_facts[p].marked && a->pool_facts[p].place == TL_POOL_AWAY &&
+  return a->pool_facts[p].memory.marked &&
+         a->pool_facts[p].place == TL_POOL_AWAY &&
          request_stands (a, REQUEST_FORGET_POOL, a->pools[p].is.guid);
 }
 

@@ -47,7 +47,7 @@ pool_record_import (struct agent *a, unsigned p)
   const struct tl_pool_facts *pool = &a->pool_facts[p];
 
   if (a->facts.fence == TL_FENCE_OFF || pool->label != TL_LABEL_EXPORTED ||
-      pool->layout.txg <= pool->imported_txg ||
+      pool->layout.txg <= pool->memory.imported_txg ||
       pool_store_txg (a, p, pool->layout.txg) ||
       !tl_readiness_of_disks (a->facts.fence, pool)
            .has[TL_FINDING_TOO_FEW_DISKS])
@@ -64,7 +64,7 @@ look_at_txgs (struct watcher *w)
 
   for (unsigned p = 0; p < a->facts.n_pools && w->now >= w->txg_at; p++) {
     uint64_t txg = tl_takeover_imported_txg (&a->facts, &a->pool_facts[p]);
-    int lock = txg > a->pool_facts[p].imported_txg
+    int lock = txg > a->pool_facts[p].memory.imported_txg
                    ? machine_lock (VOLUME_LOCK, 0)
                    : -1;
 

@@ -48,7 +48,7 @@ pool_lacks_label (const struct agent *a, unsigned p)
 {
   struct scan log = {0};
   char why[DISK_WHY];
-  bool lacks = a->facts.fence != TL_FENCE_OFF && a->facts.device &&
+  bool lacks = a->facts.fence != TL_FENCE_OFF && a->facts.host.device &&
                !a->facts.node.suspended &&
                machine_scan_volume (SCAN_LIMIT, &log, why) &&
                !scan_has_pool (&log, a->pools[p].is.guid);
@@ -62,7 +62,7 @@ pools_note_open_logs (struct agent *a, const struct listing *listing)
 {
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
     struct log_count count = listing_count_logs (listing, a->pools[p].is.name);
-    bool *marked = &a->pool_facts[p].marked;
+    bool *marked = &a->pool_facts[p].memory.marked;
 
     if (a->pools[p].listed && a->facts.node.role == TL_PRIMARY)
       *marked = count.open == 0 &&

@@ -195,7 +195,7 @@ proof_turn (struct watcher *w, bool idle)
     lead (w);
   else
     follow_peer (w, false);
-  w->a->facts.on_trial = round->id != 0 || p->request;
+  w->a->facts.derived.on_trial = round->id != 0 || p->request;
   if (idle && tl_proof_is_due (round, p->request != 0))
     act (w, p->request != 0);
   if (round->id != id || round->step != step)

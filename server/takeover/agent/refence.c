@@ -39,7 +39,7 @@ name_taken (const struct agent *a)
 
     for (unsigned i = 0; i < pool->n; i++)
       if (pool->leaves[i].in_fence &&
-          a->pool_facts[p].stage == TL_FENCE_VERIFIED)
+          a->pool_facts[p].progress.stage == TL_FENCE_VERIFIED)
         tl_log (
             TL_WARNING, "%s is writable again: run zpool online %s %" PRIu64,
             pool->disks[i].whole, SHELL_WORD (pool->name), pool->disks[i].guid);

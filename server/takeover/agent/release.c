@@ -187,12 +187,12 @@ release_turn (struct watcher *w)
 
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
     struct tl_pool_facts *pool = &a->pool_facts[p];
-    bool known = pool->peer_lacked_in != 0;
+    bool known = pool->memory.peer_lacked_in != 0;
 
-    pool->peer_lacked_in = tl_takeover_peer_lacked_in (&a->facts, pool);
-    due = due || (!known && pool->peer_lacked_in);
+    pool->memory.peer_lacked_in = tl_takeover_peer_lacked_in (&a->facts, pool);
+    due = due || (!known && pool->memory.peer_lacked_in);
   }
-  if (!due || a->facts.busy || !w->surveyed)
+  if (!due || a->facts.host.busy || !w->surveyed)
     return;
   w->release_at = w->now + AGAIN;
   note = load ();

@@ -260,7 +260,8 @@ replay_turn (struct watcher *w, bool idle)
       (r->last && r->last->left.n == 0))
     return;
   if (!idle || t->fence == TL_FENCE_OFF || t->node.role != TL_PRIMARY ||
-      t->node.suspended || !work_may_start (w) || t->importing || !t->tried)
+      t->node.suspended || !work_may_start (w) || t->host.importing ||
+      !t->memory.turn.tried)
     return;
   r->outdated = false;
   r->due_at = w->now + PAUSE;

@@ -58,7 +58,7 @@ add_step (const struct watcher *w, struct tl_decision next,
           struct report_draft *draft)
 {
   const struct tl_takeover *t = &w->a->facts;
-  bool complete = !w->turn.unserved && !w->lacking[0];
+  bool complete = !w->turn->unserved && !w->lacking[0];
   const char *text;
 
   /* Without a primary, the operator needs to know what would make one. */
@@ -78,7 +78,7 @@ add_step (const struct watcher *w, struct tl_decision next,
   draft->is.next = tl_step_word (next.step);
   draft->is.reason = next.reason;
   draft->is.text = text;
-  draft->is.served = tl_fact_of (w->turn.tried && complete);
+  draft->is.served = tl_fact_of (w->turn->tried && complete);
 }
 
 void

@@ -84,10 +84,12 @@ is_still_due (struct watcher *w, enum tl_reason reason)
   look_at_pools (w);
   hang_look (w, true);
   if (w->lost_since)
-    a->facts.lost_for = machine_now () - w->lost_since;
+    a->facts.derived.lost_for = machine_now () - w->lost_since;
   if (machine_now () >= began + FRESH)
     return false;
   next = tl_takeover_next (&a->facts);
+  if (!step_is_permitted (a, next))
+    return false;
   if (reason == TL_BECAUSE_POOL_BUSY || next.reason == TL_BECAUSE_POOL_BUSY)
     return next.step == TL_STEP_RESET && next.reason == reason;
   return next.step == TL_STEP_RESET &&

@@ -45,7 +45,7 @@ resize_prepare (struct agent *a)
 bool
 resize_is_requested (struct watcher *w)
 {
-  if (w->a->facts.busy && request_stands (w->a, REQUEST_RESIZE, 0))
+  if (w->a->facts.host.busy && request_stands (w->a, REQUEST_RESIZE, 0))
     w->resize_until = w->now + LINGER;
   return w->now < w->resize_until;
 }

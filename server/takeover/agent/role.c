@@ -70,7 +70,7 @@ static bool
 peer_has_reported (const struct tl_takeover *t)
 {
   for (unsigned p = 0; p < t->n_pools && t->node.connected; p++)
-    if (!t->pools[p].settled &&
+    if (!t->pools[p].progress.settled &&
         tl_takeover_peer_has (t, &t->pools[p]) == TL_UNKNOWN)
       return false;
   return true;
@@ -185,7 +185,7 @@ static enum tl_result
 detach (struct agent *a)
 {
   /* A standby has no device, but may have what a device left behind. */
-  bool quiet = a->facts.node.role != TL_PRIMARY && !a->facts.device;
+  bool quiet = a->facts.node.role != TL_PRIMARY && !a->facts.host.device;
 
   if (quiet ? a->options.dry_run : !announce (a, "detaching the volume"))
     return TL_RESULT_DONE;
@@ -221,7 +221,7 @@ switch_over (struct agent *a, unsigned flags)
 static void
 await_step (struct agent *a, enum tl_step step)
 {
-  int spool = a->facts.goal == TL_GOAL_MOVE ? 600 : 60;
+  int spool = a->facts.task.goal == TL_GOAL_MOVE ? 600 : 60;
 
   if (step == TL_STEP_AWAIT_SILENCE) {
     inform ("the peer seems to be connected: waiting for its next heartbeat");
@@ -248,7 +248,7 @@ await_step (struct agent *a, enum tl_step step)
 enum tl_result
 role_step (struct agent *a, enum tl_step step)
 {
-  unsigned fenced = a->facts.power == TL_POWER_OFF ? TL_FENCED : 0;
+  unsigned fenced = a->facts.task.power == TL_POWER_OFF ? TL_FENCED : 0;
 
   switch (step) {
   case TL_STEP_DEGRADE:

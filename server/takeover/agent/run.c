@@ -17,16 +17,16 @@ failover (struct agent *a)
   if (o->accept_loss && a->facts.fence == TL_FENCE_OFF)
     return stop (TL_USAGE, "--accept-loss needs takeover=: see \"Both machines "
                            "crashed\" in nbdkit-twinlog-plugin(1)");
-  a->facts.grace = o->grace > 0;
-  a->facts.power = o->fenced  ? TL_POWER_OFF
-                   : o->fence ? TL_POWER_COMMAND
-                              : TL_POWER_UNTOLD;
+  a->facts.task.grace = o->grace > 0;
+  a->facts.task.power = o->fenced  ? TL_POWER_OFF
+                        : o->fence ? TL_POWER_COMMAND
+                                   : TL_POWER_UNTOLD;
   if (a->facts.node.role == TL_PRIMARY)
     inform ("this node is Primary already");
   if (o->fenced)
     inform ("the other machine is off, as --fenced says");
   /* F5 needs the pools before the promotion. */
-  if (a->facts.fence == TL_FENCE_RESERVATION && !a->facts.named &&
+  if (a->facts.fence == TL_FENCE_RESERVATION && !a->facts.task.named &&
       a->facts.node.role != TL_PRIMARY)
     claims_recall (a);
   return o->accept_loss ? goal_accept_loss (a)
@@ -56,7 +56,7 @@ agent_run (const struct options *options)
   int status;
 
   a->options = *options;
-  a->facts.dry_run = options->dry_run;
+  a->facts.task.dry_run = options->dry_run;
   node_status_clear (&a->node);
   agent_report_decode (NULL, &a->no_report);
   status = run (a);

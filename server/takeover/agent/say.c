@@ -29,3 +29,19 @@ fail (struct agent *a, int status, const char *format, ...)
   a->failure_status = status;
   return TL_RESULT_FAILED;
 }
+
+bool
+step_is_permitted (struct agent *a, struct tl_decision decision)
+{
+  const char *assertion = tl_takeover_check (&a->facts, decision);
+
+  if (assertion && assertion != a->failed_assertion) {
+    tl_log (TL_ERROR,
+            "internal error: the step \"%s\" (%s) is withheld, since the "
+            "assertion \"%s\" has failed",
+            tl_step_word (decision.step), tl_reason_word (decision.reason),
+            assertion);
+    a->failed_assertion = assertion;
+  }
+  return !assertion;
+}

@@ -39,6 +39,7 @@ decide (struct agent *a, const volatile struct pulse *pulse)
 {
   struct tl_takeover *t = &a->facts;
   bool had_report = a->node.own.json;
+  struct tl_decision next;
 
   if (!pulse->guards || pulse->pools != machine_kernel_pools ().stamp)
     return TL_STEP_WAIT;
@@ -50,14 +51,16 @@ decide (struct agent *a, const volatile struct pulse *pulse)
   report_look (a);
   maintenance_hear (a);
   hang_configure (a);
-  t->hang.uptime = machine_uptime ();
+  t->derived.hang.uptime = machine_uptime ();
   /* A new watcher does not share the pulse, but it reports. */
-  if (a->node.own.age < t->hang.agent_for)
-    t->hang.agent_for = a->node.own.age;
+  if (a->node.own.age < t->derived.hang.agent_for)
+    t->derived.hang.agent_for = a->node.own.age;
   /* A newer report may have been lost with the node. */
   if (!a->node.answers || (had_report && !a->node.own.json))
-    t->hang.agent_for = 0;
-  return tl_takeover_next (t).step;
+    t->derived.hang.agent_for = 0;
+  next = tl_takeover_next (t);
+  /* A line in the log could block, and starve the watchdog: disarm it. */
+  return tl_takeover_check (t, next) ? TL_STEP_WAIT : next.step;
 }
 
 /* A watcher that has failed, or was ended for its silence, has to be followed
@@ -67,8 +70,8 @@ static bool
 is_done (const struct agent *a, const volatile struct pulse *pulse,
          int64_t *ended_at)
 {
-  uint64_t limit = tl_hang_agent_limit (&a->facts.hang),
-           silent_for = a->facts.hang.agent_for;
+  uint64_t limit = tl_hang_agent_limit (&a->facts.derived.hang),
+           silent_for = a->facts.derived.hang.agent_for;
   enum parent_state parent = machine_parent ();
 
   if (parent == PARENT_LIVES)
@@ -85,13 +88,13 @@ static bool
 keep_watch (struct agent *a, const void *input, void *result)
 {
   volatile struct pulse *pulse = *(volatile struct pulse *const *)input;
-  struct tl_hang *hang = &a->facts.hang;
+  struct tl_hang *hang = &a->facts.derived.hang;
   int64_t ended_at = 0;
   uint64_t looked_at = machine_now ();
 
   pools_remove_all (a);
-  a->facts =
-      (struct tl_takeover){.goal = TL_GOAL_SENTINEL, .others = a->others.facts};
+  a->facts = (struct tl_takeover){.task.goal = TL_GOAL_SENTINEL,
+                                  .others = a->others.facts};
   machine_become_sentinel ();
   for (unsigned seen = 0;; machine_sleep (TURN)) {
     enum tl_step step;
@@ -126,7 +129,7 @@ static const char *const words[] = {[WATCHDOG_NONE] = "none",
 void
 sentinel_beat (const struct watcher *w)
 {
-  const struct tl_hang *hang = &w->a->facts.hang;
+  const struct tl_hang *hang = &w->a->facts.derived.hang;
 
   if (w->sentinel.pulse)
     w->sentinel.pulse->beats++;
@@ -139,7 +142,7 @@ tell (struct watcher *w, volatile struct pulse *pulse)
 {
   struct agent *a = w->a;
 
-  pulse->wanted = a->facts.hang.moves;
+  pulse->wanted = a->facts.derived.hang.moves;
   if (a->node.answers)
     pulse->device = a->node.watchdog;
   if (!tl_hang_needs_sentinel (&a->facts)) {

@@ -25,8 +25,8 @@ stop_look (struct watcher *w)
   struct agent *a = w->a;
   struct tl_takeover *t = &a->facts;
 
-  t->leaving = machine_has_record (RECORD_LEAVING, 0);
-  if (!t->leaving || machine_is_locked (LEAVE_LOCK))
+  t->host.leaving = machine_has_record (RECORD_LEAVING, 0);
+  if (!t->host.leaving || machine_is_locked (LEAVE_LOCK))
     w->left_at = 0;
   else if (!w->left_at)
     w->left_at = machine_now (); /* this turn may have stalled */
@@ -35,14 +35,14 @@ stop_look (struct watcher *w)
     if (!machine_is_stopping () && !machine_is_locked (LEAVE_LOCK))
       services_note (a, RECORD_LEAVING, false);
   }
-  t->stopped = services_are_stopped ();
-  if (t->stopped && t->node.presence == TL_NODE_ANSWERS && !t->busy &&
+  t->host.stopped = services_are_stopped ();
+  if (t->host.stopped && t->node.presence == TL_NODE_ANSWERS && !t->host.busy &&
       t->node.role != TL_PRIMARY) {
     services_note (a, RECORD_STARTED, false);
-    t->stopped = false;
+    t->host.stopped = false;
   }
   /* No attempt is owed, and the write-through must not wait for one. */
-  w->turn.tried |= t->stopped && w->turn.primary;
+  w->turn->tried |= t->host.stopped && w->turn->primary;
 }
 
 /* ---- The facts ---- */
@@ -52,7 +52,7 @@ static void
 look_at_datasets (struct watcher *w)
 {
   const struct agent *a = w->a;
-  json_t *record = a->facts.serving ? served_load () : NULL;
+  json_t *record = a->facts.derived.serving ? served_load () : NULL;
 
   w->lacking[0] = '\0';
   for (unsigned p = 0; p < a->facts.n_pools && !w->lacking[0]; p++) {
@@ -72,7 +72,7 @@ look_at_links (struct watcher *w)
 {
   struct agent *a = w->a;
   const char *name = a->node.config ? a->node.config->watch_link : NULL;
-  struct tl_links links = a->facts.links = machine_links (a->node.config);
+  struct tl_links links = a->facts.host.links = machine_links (a->node.config);
 
   if (name && links.watched_exists)
     snprintf (w->link, sizeof w->link, "%s", name);
@@ -105,9 +105,9 @@ look_for_holder (struct watcher *w)
       tl_log (TL_WARNING, "a pool is busy, and cannot move: %s", holder);
     if (holder[0])
       snprintf (w->held_by, sizeof w->held_by, "%s", holder);
-    tl_served_note_holder (&w->a->facts.way, holder[0], w->now);
+    tl_served_note_holder (&w->a->facts.memory.way, holder[0], w->now);
   }
-  if (!w->seeker.job.id && !w->a->facts.busy &&
+  if (!w->seeker.job.id && !w->a->facts.host.busy &&
       w->now >= w->seeker.began + SEEK_EVERY &&
       tl_served_seeks_holder (&w->a->facts))
     work_start (w, &w->seeker, &kind, NULL);
@@ -117,7 +117,7 @@ void
 served_look (struct watcher *w)
 {
   struct tl_takeover *t = &w->a->facts;
-  const struct tl_served was = t->served;
+  const struct tl_served was = t->derived.served;
   uint64_t before = tl_served_fault_lasts (t);
   struct tl_served_seen seen = {
       .address = w->services[SERVICE_ADDRESS].is,
@@ -129,9 +129,10 @@ served_look (struct watcher *w)
 
   look_at_datasets (w);
   seen.lacks_dataset = w->lacking[0];
-  tl_served_note (t, &w->turn, &seen, w->now);
+  tl_served_note (t, &seen, w->now);
   look_for_holder (w);
-  if (t->served.state != was.state || t->served.missing != was.missing)
+  if (t->derived.served.state != was.state ||
+      t->derived.served.missing != was.missing)
     report_soon (w);
   /* T13 needs an inspection of the other machine from after the fault. */
   if (before < TL_BRIEF && tl_served_fault_lasts (t) >= TL_BRIEF &&
@@ -153,7 +154,7 @@ describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
       [TL_PART_UNIT] = "an added unit or serve-check= has failed"};
 
   if (part == TL_PART_LINK)
-    lack (text, "%s has no link", w->a->facts.links.first_dead);
+    lack (text, "%s has no link", w->a->facts.host.links.first_dead);
   else if (part == TL_PART_DATASET)
     lack (text, "%s is locked or not mounted", w->lacking);
   else if (part == TL_PART_EXPORT)
@@ -165,7 +166,7 @@ describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
 void
 served_report (const struct watcher *w, struct report_draft *draft)
 {
-  const struct tl_served *is = &w->a->facts.served;
+  const struct tl_served *is = &w->a->facts.derived.served;
   uint64_t lasts = is->since ? (uint64_t)w->now - is->since : 0;
   char text[MISSING_SIZE] = "";
 

@@ -22,7 +22,7 @@ services_look (struct watcher *w)
     run = run || (now.is.state != TL_SERVICE_OFF &&
                   now.is.state != TL_SERVICE_STOPPED);
   }
-  a->facts.services_run = run && w->now >= w->withdraw_at;
+  a->facts.host.services_run = run && w->now >= w->withdraw_at;
 }
 
 /* The NFS server comes first, since the address needs it. */
@@ -49,7 +49,7 @@ add_findings (const struct watcher *w, struct report_draft *draft)
       report_found (draft, TL_FINDING_SERVICE_DOWN,
                     "it keeps failing; see journalctl -u twinlog-%s@%s", name,
                     volume);
-    else if (state == TL_SERVICE_STOPPED && !w->a->facts.owed)
+    else if (state == TL_SERVICE_STOPPED && !w->a->facts.derived.owed)
       report_found (draft, TL_FINDING_SERVICE_DOWN,
                     "twinlog-%s@%s is stopped; run systemctl start "
                     "twinlog-serving@%s.target",
@@ -115,10 +115,10 @@ services_report (const struct watcher *w, struct report_draft *draft)
                                     .nfs = health_word (nfs->is.state),
                                     .nfs_text = nfs->detail};
   add_clients (nfs, draft);
-  if (t->fence != TL_FENCE_OFF && t->node.role == TL_PRIMARY && t->serving &&
-      !t->busy)
+  if (t->fence != TL_FENCE_OFF && t->node.role == TL_PRIMARY &&
+      t->derived.serving && !t->host.busy)
     add_findings (w, draft);
-  if (t->gave_up && t->node.peer_role == TL_PRIMARY)
+  if (t->memory.turn.gave_up && t->node.peer_role == TL_PRIMARY)
     report_found (draft, TL_FINDING_SERVICE_DOWN,
                   "it failed there; after the repair, run systemctl restart "
                   "twinlog-pools@%s there",

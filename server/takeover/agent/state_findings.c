@@ -27,7 +27,7 @@ add_pool_state (const struct watcher *w, struct report_draft *draft)
 
     if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
       report_found (draft, TL_FINDING_POOL_AWAY, "%s", name);
-    else if (primary && (w->turn.unserved || w->lacking[0]))
+    else if (primary && (w->turn->unserved || w->lacking[0]))
       report_found (draft, TL_FINDING_NOT_SERVED, "%s", w->lacking);
     else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (a, p))
       report_found (draft, TL_FINDING_POOL_ON_STANDBY, "%s", name);
@@ -39,7 +39,7 @@ state_findings (const struct watcher *w, struct report_draft *draft)
 {
   const struct agent *a = w->a;
 
-  if (a->facts.busy)
+  if (a->facts.host.busy)
     report_found (draft, TL_FINDING_BUSY, "%s", "");
   else if (w->surveyed)
     add_pool_state (w, draft);
@@ -51,9 +51,9 @@ state_findings (const struct watcher *w, struct report_draft *draft)
     report_found (draft, TL_FINDING_ARBITER_LOST, "%s",
                   command_word (a->node.json, "arbiter-reason"));
   /* The inspection finds the links of single addresses. */
-  if (a->facts.links.watched == TL_NO && a->node.config &&
-      (!a->facts.links.watched_has_address ||
-       tl_links_reach (&a->facts.links) == TL_REACH_NONE))
+  if (a->facts.host.links.watched == TL_NO && a->node.config &&
+      (!a->facts.host.links.watched_has_address ||
+       tl_links_reach (&a->facts.host.links) == TL_REACH_NONE))
     report_found (draft, TL_FINDING_LINK_DOWN, "%s",
                   a->node.config->watch_link);
 }

@@ -138,8 +138,8 @@ is_due (struct watcher *w)
       w->scan_wanted = true;
       w->survey_at = 0;
     }
-  if (now != w->surroundings ||
-      (!a->facts.imports.complete && w->now >= w->surveyor.began + SURVEY_SOON))
+  if (now != w->surroundings || (!a->facts.host.imports.complete &&
+                                 w->now >= w->surveyor.began + SURVEY_SOON))
     w->survey_at = 0;
   w->surroundings = now;
   return w->now >= w->survey_at;
@@ -160,10 +160,10 @@ survey_turn (struct watcher *w)
   const struct tl_takeover *t = &w->a->facts;
   bool awaits_pool = t->node.role == TL_PRIMARY && t->n_pools == 0;
   bool takes_over = t->node.role == TL_PRIMARY && !t->node.suspended &&
-                    !w->turn.tried && w->surveyed;
+                    !w->turn->tried && w->surveyed;
   struct survey_input input;
 
-  w->survey_stale = w->survey_stale || t->busy;
+  w->survey_stale = w->survey_stale || t->host.busy;
   if (work_has_ended (w, &w->surveyor))
     take_survey (w);
   if (w->surveyor.job.id || !work_may_start (w) || takes_over ||

@@ -142,7 +142,7 @@ drop_unlabelled (struct agent *a)
     pool_look (a, p, true); /* the watcher may not have seen the export yet */
     away = away || a->pool_facts[p].place == TL_POOL_AWAY;
   }
-  if (!away || a->facts.node.role != TL_PRIMARY || !a->facts.device ||
+  if (!away || a->facts.node.role != TL_PRIMARY || !a->facts.host.device ||
       !machine_scan_volume (SCAN_LIMIT, &log, why))
     return;
   pools_keep_labelled (a, &log);
@@ -153,7 +153,7 @@ drop_unlabelled (struct agent *a)
 static bool
 may_have_left (const struct agent *a, unsigned p)
 {
-  return a->facts.node.role == TL_PRIMARY && a->pool_facts[p].marked &&
+  return a->facts.node.role == TL_PRIMARY && a->pool_facts[p].memory.marked &&
          a->pool_facts[p].place == TL_POOL_AWAY;
 }
 

@@ -135,8 +135,8 @@ struct watcher {
 
   struct work worker;
   enum tl_goal worker_goal;
-  bool node_changed; /* since the worker started */
-  struct tl_turn turn;
+  bool node_changed;       /* since the worker started */
+  struct tl_turn *turn;    /* in the facts of A */
   enum tl_reason obstacle; /* why the last worker has not served everything */
   struct work seeker;      /* of what holds a pool ... */
   char held_by[256];       /* ... and the last that it or a move has found */

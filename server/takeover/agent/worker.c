@@ -55,8 +55,8 @@ run_attempt (struct agent *a, const void *input, void *result)
                               .share_failed = a->share_failed};
   memcpy (out->holder, a->holder, sizeof out->holder);
   for (unsigned p = 0; p < a->facts.n_pools; p++)
-    *APPEND (out->pools, out->n_pools) =
-        (struct attempted_pool){pool_entry_of (a, p), a->pool_facts[p].usable};
+    *APPEND (out->pools, out->n_pools) = (struct attempted_pool){
+        pool_entry_of (a, p), a->pool_facts[p].progress.usable};
   return true;
 }
 
@@ -100,21 +100,21 @@ look_at_duty (struct watcher *w)
 {
   struct tl_takeover *t = &w->a->facts;
   bool hopeful =
-      t->fence != TL_FENCE_OFF || w->node_changed || w->turn.share_failed;
-  struct tl_duty_seen seen = {.retries =
-                                  w->withdrawn || (w->turn.unserved && hopeful),
+      t->fence != TL_FENCE_OFF || w->node_changed || w->turn->share_failed;
+  struct tl_duty_seen seen = {.retries = w->withdrawn ||
+                                         (w->turn->unserved && hopeful),
                               .pauses = w->now < w->retry.at};
 
   for (unsigned p = 0; p < t->n_pools; p++)
     seen.new_pool |= is_new (w->a, p);
-  t->disturbed = machine_has_record (RECORD_DISTURBED, 0);
-  tl_takeover_note_duty (t, &w->turn, seen, w->now);
+  t->host.disturbed = machine_has_record (RECORD_DISTURBED, 0);
+  tl_takeover_note_duty (t, seen, w->now);
 }
 
 void
 start_worker (struct watcher *w, enum tl_goal goal)
 {
-  const struct attempt_input input = {goal, w->turn.flees};
+  const struct attempt_input input = {goal, w->turn->flees};
   struct agent *a = w->a;
   bool recent = w->now < w->scanned_at + PATIENCE &&
                 a->facts.fence == TL_FENCE_RESERVATION;
@@ -122,7 +122,7 @@ start_worker (struct watcher *w, enum tl_goal goal)
   w->worker_goal = goal;
   w->survey_stale = true;
   w->retry.at = w->now + RETRY_FIRST;
-  w->turn.lapsed_since = 0;
+  w->turn->lapsed_since = 0;
   a->beside_survey = w->surveyor.job.id != 0;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     a->pools[p].fresh = a->pools[p].fresh && recent;
@@ -139,12 +139,12 @@ static void
 note_attempt (struct watcher *w, const struct attempt_result *result)
 {
   w->obstacle = result->obstacle;
-  w->turn.start_failed = result->start_failed;
-  w->turn.share_failed = result->share_failed;
-  w->turn.waits = result->waits;
-  w->turn.tried = w->turn.primary;
-  w->turn.unserved = !result->done;
-  if (!w->turn.unserved) {
+  w->turn->start_failed = result->start_failed;
+  w->turn->share_failed = result->share_failed;
+  w->turn->waits = result->waits;
+  w->turn->tried = w->turn->primary;
+  w->turn->unserved = !result->done;
+  if (!w->turn->unserved) {
     w->served_at = w->now;
     w->retry.pause = 0;
     return;
@@ -173,8 +173,8 @@ reap_worker (struct watcher *w)
   }
   if (result->holder[0])
     memcpy (w->held_by, result->holder, sizeof w->held_by);
-  tl_served_note_moved (&w->a->facts.way, result->withdrew, result->holder[0],
-                        w->now);
+  tl_served_note_moved (&w->a->facts.memory.way, result->withdrew,
+                        result->holder[0], w->now);
 }
 
 void

@@ -88,7 +88,7 @@ obstacle_of (const struct watcher *w)
   const struct tl_write_through *rules = &w->changer.rules;
   const struct tl_node_facts *node = &w->a->facts.node;
 
-  if (w->turn.primary && node->mark.kind == TL_MARK_DRAINED && !node->drained)
+  if (w->turn->primary && node->mark.kind == TL_MARK_DRAINED && !node->drained)
     return TL_OBSTACLE_NODE; /* its own status says why */
   if (rules->cause != TL_CAUSE_NONE)
     return rules->goal == TL_LOGS_DRAIN ? rules->obstacle
@@ -169,8 +169,8 @@ write_through_turn (struct watcher *w, bool idle)
 
   if (!c->news)
     c->news = machine_shared_memory (sizeof *c->news);
-  c->unrestored = w->turn.primary && (c->unrestored || c->news->changes ||
-                                      facts.node.mark.kind != TL_MARK_NONE);
+  c->unrestored = w->turn->primary && (c->unrestored || c->news->changes ||
+                                       facts.node.mark.kind != TL_MARK_NONE);
   if (work_has_ended (w, &c->work)) {
     const enum tl_obstacle *obstacle = c->work.result;
 
@@ -178,7 +178,7 @@ write_through_turn (struct watcher *w, bool idle)
   }
   write_through_facts (w->a, &c->rules);
   look_at_requests (w);
-  facts.busy = facts.busy || !idle;
+  facts.host.busy = facts.host.busy || !idle;
   goal = tl_write_through_watch (&c->rules, &facts, w->now);
   if (c->rules.cause != TL_CAUSE_NONE && cause == TL_CAUSE_NONE &&
       !facts.node.drained)

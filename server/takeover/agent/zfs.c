@@ -13,9 +13,10 @@ mount_rest (struct agent *a, unsigned p)
                               .before = pool->mounted,
                               .loads_keys = !a->serves_again,
                               .follows_notes = a->facts.fence != TL_FENCE_OFF,
-                              .key_remedy = a->pool_facts[p].log_retired
-                                                ? "see twinlog check"
-                                                : "run zfs mount -l on it"};
+                              .key_remedy =
+                                  a->pool_facts[p].progress.log_retired
+                                      ? "see twinlog check"
+                                      : "run zfs mount -l on it"};
   struct mount_result result = machine_mount (&order, a->missing);
 
   free (pool->unmounted);
@@ -32,7 +33,7 @@ recall (struct agent *a, unsigned p)
   json_t *record = served_load (), *entry = served_entry (record, pool);
 
   pool->recalled = entry && a->options.follow && !a->serves_again &&
-                   !a->pool_facts[p].log_dropped;
+                   !a->pool_facts[p].progress.log_dropped;
   if (pool->recalled) {
     pool->unmounted = allocated (strdup (text_in (entry, "unmounted")));
     pool->exported = status_is_true (entry, "exported");
@@ -49,7 +50,7 @@ recall (struct agent *a, unsigned p)
 enum tl_result
 zfs_mount (struct agent *a, unsigned p)
 {
-  if (!a->pool_facts[p].log_dropped)
+  if (!a->pool_facts[p].progress.log_dropped)
     inform ("pool %s is imported already", a->pools[p].is.name);
   if (!a->options.dry_run && !recall (a, p))
     mount_rest (a, p);
@@ -143,7 +144,7 @@ zfs_import (struct agent *a, struct tl_decision decision)
   /* Without a handover, the peer may have imported it since the scan. */
   bool exported =
       facts->label == TL_LABEL_EXPORTED && a->facts.node.handed_over;
-  uint64_t txg = facts->imported_txg;
+  uint64_t txg = facts->memory.imported_txg;
   struct outcome run;
   int lock;
 
@@ -170,7 +171,7 @@ zfs_import (struct agent *a, struct tl_decision decision)
   pool_look (a, p, false);
   if (facts->place == TL_POOL_HERE && !a->options.follow)
     pool_record_serial (&a->pools[p]);
-  if (facts->place == TL_POOL_AWAY && facts->imported_txg != txg)
+  if (facts->place == TL_POOL_AWAY && facts->memory.imported_txg != txg)
     pool_store_txg (a, p, txg); /* the export is still the last */
   if (facts->place != TL_POOL_HERE) {
     if (!drops)
@@ -203,7 +204,7 @@ zfs_export (struct agent *a, unsigned p)
 {
   const char *name = a->pools[p].is.name;
   int64_t until = machine_now () + ENDING;
-  bool again = a->facts.goal == TL_GOAL_LEAVE;
+  bool again = a->facts.task.goal == TL_GOAL_LEAVE;
 
   if (!announce (a, "exporting pool %s", name))
     return TL_RESULT_DONE;

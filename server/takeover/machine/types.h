@@ -100,7 +100,7 @@ enum record {
   RECORD_REPLAYS,     /* the cursor of machine_failed_replays */
   RECORD_SERVED,      /* the imports that are served, and what they lack */
   RECORD_REGISTERING, /* a registration was sent, and has no answer */
-  RECORD_DISTURBED,   /* these two: as in struct tl_takeover */
+  RECORD_DISTURBED,   /* these two: as in struct tl_host_facts */
   RECORD_LEAVING,
   RECORD_STARTED, /* the agent has started the services, and not stopped them */
   RECORD_STOPPED, /* anyone has stopped them */

@@ -14,9 +14,9 @@ is_on_both (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static bool
 uses_log (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
-  for (unsigned i = 0; i < t->imports.n; i++)
-    if (t->imports.pools[i].guid == pool->guid)
-      return t->imports.pools[i].uses_log;
+  for (unsigned i = 0; i < t->host.imports.n; i++)
+    if (t->host.imports.pools[i].guid == pool->guid)
+      return t->host.imports.pools[i].uses_log;
   return false;
 }
 
@@ -33,7 +33,7 @@ takeover_intrudes (const struct tl_takeover *t)
 struct tl_decision
 takeover_second_import (const struct tl_takeover *t, struct tl_decision idle)
 {
-  for (unsigned p = 0; p < t->n_pools && !t->busy; p++) {
+  for (unsigned p = 0; p < t->n_pools && !t->host.busy; p++) {
     const struct tl_pool_facts *pool = &t->pools[p];
 
     if (is_on_both (t, pool))

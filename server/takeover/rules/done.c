@@ -39,33 +39,35 @@ pool_done (struct tl_takeover *t, struct tl_decision decision,
   struct tl_pool_facts *pool = &t->pools[decision.pool];
 
   if (decision.reason == TL_BECAUSE_LOG_LOST && result == TL_RESULT_DONE &&
-      !t->dry_run) {
-    pool->log_dropped = true;
+      !t->task.dry_run) {
+    pool->progress.log_dropped = true;
     return true;
   }
   switch (decision.step) {
   case TL_STEP_RETIRE_LOG:
-    pool->log_retired = result == TL_RESULT_DONE;
-    pool->settled = !pool->log_retired;
+    pool->progress.log_retired = result == TL_RESULT_DONE;
+    pool->progress.settled = !pool->progress.log_retired;
     return true;
   case TL_STEP_SCAN:
-    pool->scanned = true;
-    pool->keys_read = false;
+    pool->progress.scanned = true;
+    pool->progress.keys_read = false;
     return true;
   case TL_STEP_EXPORT:
-    pool->settled = result == TL_RESULT_DONE;
-    return pool->settled;
+    pool->progress.settled = result == TL_RESULT_DONE;
+    return pool->progress.settled;
   case TL_STEP_SKIP:
   case TL_STEP_IMPORT:
   case TL_STEP_IMPORT_FORCED:
   case TL_STEP_MOUNT:
-    pool->settled = true;
-    pool->usable = decision.step != TL_STEP_SKIP && result == TL_RESULT_DONE;
-    t->progress.imported |= pool->usable && decision.step != TL_STEP_MOUNT;
+    pool->progress.settled = true;
+    pool->progress.usable =
+        decision.step != TL_STEP_SKIP && result == TL_RESULT_DONE;
+    t->progress.imported |=
+        pool->progress.usable && decision.step != TL_STEP_MOUNT;
     return true;
   default:
-    if (pool->place == TL_POOL_HERE && t->goal != TL_GOAL_REFENCE)
-      pool->keys_read = true;
+    if (pool->place == TL_POOL_HERE && t->task.goal != TL_GOAL_REFENCE)
+      pool->progress.keys_read = true;
     else
       takeover_fence_done (t, decision, result, results);
     return true;
@@ -80,7 +82,7 @@ tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
 
   if (decision.step == TL_STEP_HOLD)
     takeover_hold_done (t, decision, results);
-  if (t->goal == TL_GOAL_WATCH)
+  if (t->task.goal == TL_GOAL_WATCH)
     return done;
   if (decision.reason == TL_BECAUSE_ACCEPTS_LOSS ||
       decision.reason == TL_BECAUSE_NEEDS_KEY)
@@ -98,7 +100,7 @@ tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
     return true;
   }
   if (decision.step == TL_STEP_POWER_OFF && done && t->node.role == TL_PRIMARY)
-    t->powered_off_in = t->node.view;
+    t->memory.powered_off_in = t->node.view;
   *flag = done;
   return done;
 }

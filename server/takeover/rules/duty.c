@@ -15,17 +15,18 @@ takeover_lacks_pool (const struct tl_takeover *t)
 }
 
 void
-tl_takeover_note_duty (struct tl_takeover *t, struct tl_turn *turn,
-                       struct tl_duty_seen seen, uint64_t now)
+tl_takeover_note_duty (struct tl_takeover *t, struct tl_duty_seen seen,
+                       uint64_t now)
 {
+  struct tl_turn *turn = &t->memory.turn;
   bool unfinished = !turn->tried || seen.retries;
-  bool changed = t->disturbed || seen.new_pool;
+  bool changed = t->host.disturbed || seen.new_pool;
   bool away = !unfinished && takeover_lacks_pool (t);
-  bool idle = turn->primary && !t->busy && !t->stopped;
+  bool idle = turn->primary && !t->host.busy && !t->host.stopped;
   uint64_t lapse =
       duration (&turn->lapsed_since, idle && (changed || away), now);
 
-  t->owed = !t->stopped && (unfinished || changed || away);
-  t->due = (unfinished && !seen.pauses) ||
-           lapse >= (changed ? CHANGED_FOR : AWAY_FOR);
+  t->derived.owed = !t->host.stopped && (unfinished || changed || away);
+  t->derived.due = (unfinished && !seen.pauses) ||
+                   lapse >= (changed ? CHANGED_FOR : AWAY_FOR);
 }

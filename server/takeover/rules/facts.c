@@ -34,7 +34,7 @@ tl_takeover_place (struct tl_pool_facts *pool, struct tl_pool_seen seen,
 static bool
 has_given_up_log (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
-  const struct tl_import *import = find_import (&t->imports, pool->guid);
+  const struct tl_import *import = find_import (&t->host.imports, pool->guid);
 
   return import && !import->uses_log;
 }
@@ -96,7 +96,7 @@ void
 tl_takeover_imports (struct tl_takeover *t, const struct tl_listing *listing,
                      struct tl_kernel_pools kernel)
 {
-  struct tl_imports *imports = &t->imports;
+  struct tl_imports *imports = &t->host.imports;
   bool unchanged = kernel.read && listing->stamp == kernel.stamp;
 
   *imports = listing->imports;
@@ -126,8 +126,10 @@ tl_takeover_note_role (struct tl_turn *turn, const struct tl_node_facts *node,
 }
 
 void
-tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn)
+tl_takeover_note_failure (struct tl_takeover *t)
 {
+  struct tl_turn *turn = &t->memory.turn;
+
   if (t->node.peer_role == TL_PRIMARY && tl_takeover_peer_reports (t) &&
       takeover_peer_has_served (t))
     turn->unserved = false;
@@ -135,11 +137,9 @@ tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn)
   if (turn->tried && (!turn->unserved || t->peer.age >= TL_REPORT_VALID))
     turn->moved_in = 0;
   /* An import or an abort that outlives its attempt may still succeed. */
-  t->failing = turn->tried && turn->unserved && !turn->waits &&
-               !(t->importing && !t->busy) && !t->aborting;
-  t->tried = turn->tried;
-  t->failed = turn->unserved;
-  t->moved_in = turn->moved_in;
+  t->derived.failing = turn->tried && turn->unserved && !turn->waits &&
+                       !(t->host.importing && !t->host.busy) &&
+                       !t->host.aborting;
 }
 
 static struct tl_reported_pool
@@ -148,8 +148,8 @@ report_pool (const struct tl_pool_facts *pool)
   struct tl_reported_pool is = {.guid = pool->guid,
                                 .place = pool->place,
                                 .suspended = pool->suspended,
-                                .marked = pool->marked,
-                                .imported_txg = pool->imported_txg,
+                                .marked = pool->memory.marked,
+                                .imported_txg = pool->memory.imported_txg,
                                 .vdevs = count_vdevs (pool)};
 
   for (unsigned i = 0; i < pool->n_leaves; i++)
@@ -160,29 +160,32 @@ report_pool (const struct tl_pool_facts *pool)
 void
 tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
 {
-  enum tl_reach reach = tl_links_reach (&t->links);
-  bool quiet = t->node.role != TL_PRIMARY && !t->busy && !t->importing;
+  enum tl_reach reach = tl_links_reach (&t->host.links);
+  bool quiet =
+      t->node.role != TL_PRIMARY && !t->host.busy && !t->host.importing;
 
   *report = (struct tl_agent_report){
       .view = t->node.view,
       .quiet = tl_fact_of (quiet),
       /* An earlier release imports any pool without a fence if it reads this.
        */
-      .idle = tl_fact_of (quiet && t->imports.complete && t->imports.n == 0),
-      .tried = tl_fact_of (t->tried),
-      .failed = tl_fact_of (t->failed),
-      .gave_up = t->gave_up,
-      .stops = t->leaving,
+      .idle = tl_fact_of (quiet && t->host.imports.complete &&
+                          t->host.imports.n == 0),
+      .tried = tl_fact_of (t->memory.turn.tried),
+      .failed = tl_fact_of (t->memory.turn.unserved),
+      .gave_up = t->memory.turn.gave_up,
+      .stops = t->host.leaving,
       .link_down =
-          tl_fact_of (t->links.watched == TL_NO || reach == TL_REACH_NONE),
+          tl_fact_of (t->host.links.watched == TL_NO || reach == TL_REACH_NONE),
       .reach = reach,
-      .reset = t->reset,
+      .reset = t->memory.reset,
       .seen = t->peer.report.reset,
       .has_keys = t->fence == TL_FENCE_RESERVATION,
-      .announced = t->announced,
-      .admits = t->admits,
-      .registering = tl_fact_of (t->announced != 0 || t->registering),
-      .imports = t->imports,
+      .announced = t->memory.announced,
+      .admits = t->memory.admits,
+      .registering =
+          tl_fact_of (t->memory.announced != 0 || t->derived.registering),
+      .imports = t->host.imports,
       .n_pools = t->n_pools};
   if (report->has_keys)
     report->needs_key = tl_fact_of (takeover_needs_key (t));
@@ -306,9 +309,9 @@ tl_takeover_note_mark (struct tl_takeover *t)
   const struct tl_mark *mark = &t->node.mark;
 
   for (unsigned p = 0; p < t->n_pools && is_marked (&t->node); p++) {
-    t->pools[p].marked = false;
+    t->pools[p].memory.marked = false;
     for (unsigned i = 0; i < mark->n_pools; i++)
-      t->pools[p].marked |= mark->pools[i] == t->pools[p].guid;
+      t->pools[p].memory.marked |= mark->pools[i] == t->pools[p].guid;
   }
 }
 
@@ -338,7 +341,7 @@ bool
 tl_takeover_log_removed (const struct tl_pool_facts *pool)
 {
   return pool->layout.destroyed ||
-         ((pool->marked || pool->unlabelled) && has_no_log_vdev (pool));
+         ((pool->memory.marked || pool->unlabelled) && has_no_log_vdev (pool));
 }
 
 /* A machine that has had the pool since has seen for itself what became of it.
@@ -350,8 +353,8 @@ tl_takeover_remembers (const struct tl_takeover *t,
   const struct tl_import *there =
       find_import (&t->peer.report.imports, pool->guid);
 
-  return there && there->uses_log && pool->claim == 0 && !t->node.handed_over &&
-         !is_marked (&t->node);
+  return there && there->uses_log && pool->memory.claim == 0 &&
+         !t->node.handed_over && !is_marked (&t->node);
 }
 
 /* ZFS cannot erase the label of a log that is dead or offline when it leaves
@@ -388,7 +391,8 @@ takeover_uses_log (const struct tl_takeover *t,
   const struct tl_import *there =
       find_import (&t->peer.report.imports, pool->guid);
   enum tl_fact labels = labels_have_log (
-      &pool->layout, pool->marked ? (struct tl_label_entry){0} : pool->log);
+      &pool->layout,
+      pool->memory.marked ? (struct tl_label_entry){0} : pool->log);
 
   if (tl_takeover_log_removed (pool))
     return TL_NO;
@@ -421,13 +425,13 @@ tl_takeover_imported_txg (const struct tl_takeover *t,
       find_reported (&t->peer.report, pool->guid);
   uint64_t txg = 0;
 
-  if (t->fence == TL_FENCE_OFF || t->busy)
-    return pool->imported_txg;
+  if (t->fence == TL_FENCE_OFF || t->host.busy)
+    return pool->memory.imported_txg;
   if (pool->place == TL_POOL_HERE && pool->identified && !pool->suspended)
     txg = pool->layout.txg;
   else if (known && tl_takeover_peer_has (t, pool) == TL_YES)
     txg = known->imported_txg;
-  return txg > pool->imported_txg ? txg : pool->imported_txg;
+  return txg > pool->memory.imported_txg ? txg : pool->memory.imported_txg;
 }
 
 static bool
@@ -449,7 +453,8 @@ takeover_has_last_export (const struct tl_pool_facts *pool)
 
   for (unsigned i = 0; i < pool->layout.n; i++)
     last = last && pool->layout.entries[i].txg == txg;
-  return last && (label_vouches (pool) || is_newer (pool, pool->imported_txg));
+  return last &&
+         (label_vouches (pool) || is_newer (pool, pool->memory.imported_txg));
 }
 
 enum tl_fact

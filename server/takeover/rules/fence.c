@@ -112,7 +112,7 @@ has_left_fence (const struct tl_leaf *leaf)
 static enum tl_fact
 suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
-  bool begins = pool->stage == TL_FENCE_BEGINS;
+  bool begins = pool->progress.stage == TL_FENCE_BEGINS;
   enum tl_fact there = takeover_peer_objects (t, pool);
 
   if (begins ? takeover_can_fence (pool) : cover_a_vdev (pool, is_in_fence))
@@ -129,7 +129,8 @@ suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static bool
 may_be_undone (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
-  return t->admitted && t->power != TL_POWER_OFF && !t->progress.powered_off &&
+  return t->memory.admitted && t->task.power != TL_POWER_OFF &&
+         !t->progress.powered_off &&
          !(label_vouches (pool) && takeover_has_last_export (pool));
 }
 
@@ -137,7 +138,7 @@ may_be_undone (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static struct tl_decision
 take_disks (const struct tl_pool_facts *pool)
 {
-  enum tl_fence_stage stage = pool->stage;
+  enum tl_fence_stage stage = pool->progress.stage;
 
   if (stage == TL_FENCE_BEGINS)
     return decide (TL_STEP_REGISTER, TL_BECAUSE_NONE);
@@ -163,7 +164,7 @@ takeover_fence_next (const struct tl_takeover *t,
   struct tl_decision next = take_disks (pool);
   enum tl_fact enough = suffice (t, pool);
 
-  if (pool->fences >= FENCES)
+  if (pool->progress.fences >= FENCES)
     return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
   if (enough == TL_UNKNOWN && t->node.connected && !t->progress.report_awaited)
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
@@ -185,10 +186,10 @@ takeover_refence (const struct tl_takeover *t)
     const struct tl_pool_facts *pool = &t->pools[p];
     enum tl_step step = take_disks (pool).step;
 
-    if (pool->fences > 0)
+    if (pool->progress.fences > 0)
       break;
     if (pool->place == TL_POOL_HERE && any (pool, is_found) &&
-        step > TL_STEP_SKIP)
+        step != TL_STEP_NOTHING && step != TL_STEP_SKIP)
       return (struct tl_decision){step, TL_BECAUSE_NONE, p};
   }
   return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
@@ -200,8 +201,9 @@ tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
 {
   switch (decision.step) {
   case TL_STEP_READ_KEYS:
-    return t->pools[decision.pool].stage == TL_FENCE_BEGINS ? leaf->found
-                                                            : leaf->in_fence;
+    return t->pools[decision.pool].progress.stage == TL_FENCE_BEGINS
+               ? leaf->found
+               : leaf->in_fence;
   case TL_STEP_PREEMPT:
     return has_peer_key (leaf);
   case TL_STEP_RESERVE:
@@ -263,7 +265,7 @@ takeover_fence_done (struct tl_takeover *t, struct tl_decision decision,
                      enum tl_result result, const enum tl_result *results)
 {
   struct tl_pool_facts *pool = &t->pools[decision.pool];
-  enum tl_fence_stage stage = stage_after (pool->stage, decision.step);
+  enum tl_fence_stage stage = stage_after (pool->progress.stage, decision.step);
   bool confirms = decision.step == TL_STEP_CONFIRM;
   bool fails = confirms && result != TL_RESULT_DONE;
 
@@ -277,8 +279,8 @@ takeover_fence_done (struct tl_takeover *t, struct tl_decision decision,
         (leaf->in_fence && was_overtaken (leaf, stage)))
       fails = true;
   }
-  pool->stage = fails ? TL_FENCE_BEGINS : stage;
-  pool->fences += fails;
+  pool->progress.stage = fails ? TL_FENCE_BEGINS : stage;
+  pool->progress.fences += fails;
 }
 
 uint64_t

@@ -44,7 +44,7 @@ takeover_peer_suffices (const struct tl_takeover *t, bool planned)
 
   if (offers_all (peer))
     return TL_YES;
-  if (!t->served.nobody || t->goal == TL_GOAL_SENTINEL)
+  if (!t->derived.served.nobody || t->task.goal == TL_GOAL_SENTINEL)
     return TL_NO;
   return planned && peer->serves_some == TL_UNKNOWN ? TL_YES
                                                     : peer->serves_some;
@@ -55,7 +55,8 @@ static bool
 is_tied (const struct tl_takeover *t)
 {
   return !peer_has_all (&t->node) || !tl_takeover_peer_reports (t) ||
-         t->peer.report.stops || t->importing || tl_takeover_lost (t) != TL_NO;
+         t->peer.report.stops || t->host.importing ||
+         tl_takeover_lost (t) != TL_NO;
 }
 
 /* The brake against loops, for the faults that no inspection can foresee.  A
@@ -69,10 +70,10 @@ is_braked (const struct tl_takeover *t, enum tl_fault fault)
   bool may_fail = peer->failed != TL_NO;
 
   if (fault == TL_FAULT_LINK)
-    return may_fail && !t->served.nobody;
+    return may_fail && !t->derived.served.nobody;
   if (fault == TL_FAULT_IMPORT)
-    return may_fail || (peer->gave_up && t->serving);
-  return may_fail || peer->gave_up || t->gave_up;
+    return may_fail || (peer->gave_up && t->derived.serving);
+  return may_fail || peer->gave_up || t->memory.turn.gave_up;
 }
 
 /* The report must be newer than a failed import, since an agent that hands the
@@ -97,12 +98,12 @@ is_better (const struct tl_takeover *t, enum tl_fault fault)
     return TL_UNKNOWN;
   if (t->peer.report.reach == TL_REACH_NONE || is_braked (t, fault))
     return TL_NO;
-  if (fault == TL_FAULT_IMPORT && t->moved_in == t->node.view)
+  if (fault == TL_FAULT_IMPORT && t->memory.turn.moved_in == t->node.view)
     return TL_YES;
   if (fault == TL_FAULT_LINK && !t->peer.takes_over)
     return t->peer.report.link_down == TL_NO ? TL_YES : TL_NO;
   /* Clients may be served between two outages, so the clock only pauses. */
-  if (!t->served.nobody && !offers_all (&t->peer))
+  if (!t->derived.served.nobody && !offers_all (&t->peer))
     return TL_UNKNOWN;
   return takeover_peer_ready (t, true);
 }
@@ -112,7 +113,7 @@ static bool
 is_suspended (const struct tl_takeover *t, enum tl_fault fault)
 {
   return is_maintained (t) &&
-         !(fault == TL_FAULT_IMPORT && t->moved_in == t->node.view);
+         !(fault == TL_FAULT_IMPORT && t->memory.turn.moved_in == t->node.view);
 }
 
 /* ---- The clocks ---- */
@@ -120,21 +121,22 @@ is_suspended (const struct tl_takeover *t, enum tl_fault fault)
 static bool
 has_fault (const struct tl_takeover *t, enum tl_fault fault)
 {
-  return t->served.faults >> fault & 1;
+  return t->derived.served.faults >> fault & 1;
 }
 
 static void
 wind (struct tl_takeover *t, enum tl_fault fault, uint64_t step)
 {
-  struct tl_fault_clock *clock = &t->way.clocks[fault];
+  struct tl_fault_clock *clock = &t->memory.way.clocks[fault];
   enum tl_fact better = is_better (t, fault);
-  uint64_t now = t->way.now;
+  uint64_t now = t->memory.way.now;
 
   if (now > clock->seen_at + RETURNS_IN)
     clock->since = 0;
   if (better == TL_NO || now > clock->better_at + RETURNS_IN)
     clock->better_for = 0;
-  if (is_suspended (t, fault) && tl_maintenance_left (&t->maintenance) > 0)
+  if (is_suspended (t, fault) &&
+      tl_maintenance_left (&t->memory.maintenance) > 0)
     clock->better_for = step = 0;
   /* A fault that ends before each inspection must still lead to a move. */
   if (!clock->returned_at && clock->better_for < faults[fault].wait)
@@ -151,25 +153,24 @@ wind (struct tl_takeover *t, enum tl_fault fault, uint64_t step)
 }
 
 void
-takeover_note_way (struct tl_takeover *t, struct tl_turn *turn, bool sound,
-                   uint64_t now)
+takeover_note_way (struct tl_takeover *t, bool sound, uint64_t now)
 {
-  struct tl_way *way = &t->way;
+  struct tl_turn *turn = &t->memory.turn;
+  struct tl_way *way = &t->memory.way;
   uint64_t step = tl_progress_step (&way->now, now);
   uint64_t sound_for = duration (
       &turn->sound_since, turn->primary && sound && !turn->gives_up, now);
 
   turn->gave_up = (turn->gave_up && sound_for < TL_SOUND_FOR) ||
                   (turn->gives_up && !turn->primary);
-  turn->gives_up = turn->gives_up && turn->primary && t->busy;
-  t->gave_up = turn->gave_up;
+  turn->gives_up = turn->gives_up && turn->primary && t->host.busy;
   for (enum tl_fault fault = 0; fault < TL_FAULTS; fault++)
     wind (t, fault, step);
   if (!turn->primary)
     memset (way->clocks, 0, sizeof way->clocks);
-  if (!turn->primary || t->served.state == TL_CLIENTS_SERVED)
+  if (!turn->primary || t->derived.served.state == TL_CLIENTS_SERVED)
     way->busy = 0;
-  if (t->served.state == TL_CLIENTS_SERVED ||
+  if (t->derived.served.state == TL_CLIENTS_SERVED ||
       now > way->ended_at + 2 * TL_SOUND_FOR)
     way->pause = 0;
 }
@@ -197,8 +198,9 @@ bool
 tl_served_seeks_holder (const struct tl_takeover *t)
 {
   for (enum tl_fault fault = 0; fault < TL_FAULTS; fault++)
-    if (has_fault (t, fault) && t->way.clocks[fault].better_for >= TL_BRIEF)
-      return t->serving;
+    if (has_fault (t, fault) &&
+        t->memory.way.clocks[fault].better_for >= TL_BRIEF)
+      return t->derived.serving;
   return false;
 }
 
@@ -219,12 +221,12 @@ tl_served_note_holder (struct tl_way *way, bool held, uint64_t now)
 uint64_t
 tl_served_fault_lasts (const struct tl_takeover *t)
 {
-  uint64_t since = t->way.now;
+  uint64_t since = t->memory.way.now;
 
   for (enum tl_fault fault = 0; fault < TL_FAULTS; fault++)
-    if (has_fault (t, fault) && t->way.clocks[fault].since < since)
-      since = t->way.clocks[fault].since;
-  return t->way.now - since;
+    if (has_fault (t, fault) && t->memory.way.clocks[fault].since < since)
+      since = t->memory.way.clocks[fault].since;
+  return t->memory.way.now - since;
 }
 
 /* ---- The decision ---- */
@@ -235,27 +237,27 @@ tl_served_fault_lasts (const struct tl_takeover *t)
 static bool
 is_due (const struct tl_takeover *t, enum tl_fault fault)
 {
-  const struct tl_fault_clock *clock = &t->way.clocks[fault];
+  const struct tl_fault_clock *clock = &t->memory.way.clocks[fault];
 
   return has_fault (t, fault) && clock->better_for >= faults[fault].wait &&
          is_better (t, fault) == TL_YES &&
-         t->peer.age + NOTICES_IN <= t->way.now - clock->returned_at &&
+         t->peer.age + NOTICES_IN <= t->memory.way.now - clock->returned_at &&
          (fault == TL_FAULT_IMPORT || !t->peer.takes_over ||
-          t->peer.inspection_age <= t->way.now - clock->doubted_at);
+          t->peer.inspection_age <= t->memory.way.now - clock->doubted_at);
 }
 
 /* A shutdown ends whatever holds a pool, or leaves it to a takeover. */
 static struct tl_decision
 leave (const struct tl_takeover *t, enum tl_reason reason)
 {
-  const struct tl_way *way = &t->way;
+  const struct tl_way *way = &t->memory.way;
   uint64_t waited = way->now - way->ended_at;
-  bool harmless = t->served.nobody || !way->withdrew;
+  bool harmless = t->derived.served.nobody || !way->withdrew;
   bool held = is_held_now (way, way->now);
   bool stays_busy = (held && way->held_at - way->held_since >= BUSY_FOR) ||
                     (way->busy >= BUSY_MOVES && waited < BUSY_FOR);
 
-  if (stays_busy && t->served.nobody && t->hang.moves &&
+  if (stays_busy && t->derived.served.nobody && t->derived.hang.moves &&
       takeover_peer_ready (t, false) == TL_YES) {
     struct tl_decision reboot = takeover_reset (t, TL_BECAUSE_POOL_BUSY);
 
@@ -271,7 +273,8 @@ leave (const struct tl_takeover *t, enum tl_reason reason)
 static enum tl_reason
 why_it_stays (const struct tl_takeover *t)
 {
-  if (is_held_now (&t->way, t->way.now) && tl_served_seeks_holder (t))
+  if (is_held_now (&t->memory.way, t->memory.way.now) &&
+      tl_served_seeks_holder (t))
     return TL_BECAUSE_POOL_BUSY;
   if (has_fault (t, TL_FAULT_LINK)) {
     if (is_tied (t))
@@ -296,7 +299,7 @@ takeover_give_way (const struct tl_takeover *t)
   for (enum tl_fault fault = 0; fault < TL_FAULTS; fault++)
     if (is_due (t, fault) && !is_suspended (t, fault))
       return leave (t, faults[fault].reason);
-  if (t->served.faults == 1u << TL_FAULT_IMPORT ||
+  if (t->derived.served.faults == 1u << TL_FAULT_IMPORT ||
       tl_served_fault_lasts (t) < TL_BRIEF)
     return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
   if (is_maintained (t))

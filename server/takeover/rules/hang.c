@@ -41,30 +41,33 @@ static enum tl_reason
 objection (const struct tl_takeover *t)
 {
   const struct tl_agent_report *peer = &t->peer.report;
-  uint64_t lasts = tl_hang_lasts (&t->hang) + t->hang.leaving_for;
+  uint64_t lasts =
+      tl_hang_lasts (&t->derived.hang) + t->derived.hang.leaving_for;
 
   if (!tl_takeover_peer_reports (t) ||
-      t->peer.inspection_age + t->hang.timeout / 8 > lasts)
+      t->peer.inspection_age + t->derived.hang.timeout / 8 > lasts)
     return TL_BECAUSE_HANG_STAYS;
   if (t->peer.reads_disks == TL_NO)
     return TL_BECAUSE_SAME_DISKS;
   if (peer->gave_up || peer->failed != TL_NO ||
       (peer->since_reset != 0 && peer->since_reset < lasts + TL_SOUND_FOR))
     return TL_BECAUSE_SAME_HANG;
-  if (t->peer.reads_disks != TL_YES || !peer_would_take_over (t) || t->aborting)
+  if (t->peer.reads_disks != TL_YES || !peer_would_take_over (t) ||
+      t->host.aborting)
     return TL_BECAUSE_HANG_STAYS;
   return TL_BECAUSE_NONE;
 }
 
 /* An administrator's move counts too, but only while NFS hangs. */
 void
-tl_hang_note (struct tl_takeover *t, struct tl_turn *turn, uint64_t now)
+tl_hang_note (struct tl_takeover *t, uint64_t now)
 {
-  struct tl_hang *hang = &t->hang;
+  struct tl_turn *turn = &t->memory.turn;
+  struct tl_hang *hang = &t->derived.hang;
   bool nfs = tl_hang_of_nfs (hang);
 
-  turn->flees = turn->flees && has_pool (t) && (nfs || t->busy);
-  hang->leaving = turn->flees || (nfs && t->busy && t->disturbed);
+  turn->flees = turn->flees && has_pool (t) && (nfs || t->host.busy);
+  hang->leaving = turn->flees || (nfs && t->host.busy && t->host.disturbed);
   hang->leaving_for = duration (&turn->leaving_since, hang->leaving, now);
   hang->better_for =
       duration (&turn->better_since, objection (t) == TL_BECAUSE_NONE, now);
@@ -99,11 +102,11 @@ permit (const struct tl_takeover *t, struct tl_decision next)
 {
   struct tl_decision reset = takeover_reset (t, next.reason);
 
-  if (!t->hang.moves)
+  if (!t->derived.hang.moves)
     return decide (TL_STEP_WAIT, TL_BECAUSE_HANG_WARNS);
   if (objection (t) != TL_BECAUSE_NONE)
     return decide (TL_STEP_WAIT, objection (t));
-  if (t->hang.better_for < BETTER_FOR)
+  if (t->derived.hang.better_for < BETTER_FOR)
     return decide (TL_STEP_WAIT, TL_BECAUSE_HANG_STAYS);
   return next.step == TL_STEP_RESET || reset.step == TL_STEP_WAIT ? reset
                                                                   : next;
@@ -112,12 +115,13 @@ permit (const struct tl_takeover *t, struct tl_decision next)
 struct tl_decision
 takeover_hang (const struct tl_takeover *t, struct tl_decision other)
 {
-  struct tl_decision next = remedy (&t->hang);
+  struct tl_decision next = remedy (&t->derived.hang);
 
   if (next.step == TL_STEP_NOTHING || !tl_hang_is_judged (t))
     return other;
   next = permit (t, next);
-  return next.step == TL_STEP_WAIT && other.step > TL_STEP_WAIT ? other : next;
+  return next.step == TL_STEP_WAIT && !tl_step_is_idle (other.step) ? other
+                                                                    : next;
 }
 
 /* ---- The sentinel ---- */
@@ -131,14 +135,14 @@ tl_hang_agent_limit (const struct tl_hang *hang)
 bool
 tl_hang_needs_sentinel (const struct tl_takeover *t)
 {
-  return t->hang.moves && has_pool (t);
+  return t->derived.hang.moves && has_pool (t);
 }
 
 /* It knows no pool, so the peer has to know one. */
 struct tl_decision
 takeover_sentinel (const struct tl_takeover *t)
 {
-  const struct tl_hang *hang = &t->hang;
+  const struct tl_hang *hang = &t->derived.hang;
   bool relieved =
       peer_serves (&t->node) ||
       (t->node.role == TL_PRIMARY && t->peer.report.n_pools > 0 &&

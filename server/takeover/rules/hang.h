@@ -13,7 +13,6 @@
 #define TL_UNRECORDED_AFTER (300 * TL_SECOND_MS) /* U5: of uptime */
 
 struct tl_takeover;
-struct tl_turn;
 
 struct tl_hang {
   bool moves;                 /* on-hang=move */
@@ -51,8 +50,7 @@ tl_hang_lasts (const struct tl_hang *hang)
 bool tl_hang_is_judged (const struct tl_takeover *takeover);
 
 /* Derive the rest of the facts, once the others are known. */
-void tl_hang_note (struct tl_takeover *takeover, struct tl_turn *turn,
-                   uint64_t now);
+void tl_hang_note (struct tl_takeover *takeover, uint64_t now);
 
 /* U6: a watcher that is silent for so long is restarted. */
 uint64_t tl_hang_agent_limit (const struct tl_hang *hang);

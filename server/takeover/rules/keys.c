@@ -24,12 +24,12 @@ may_swap (const struct tl_takeover *t)
 {
   const struct tl_node_facts *node = &t->node;
 
-  if (t->goal != TL_GOAL_WATCH || node->role == TL_PRIMARY ||
+  if (t->task.goal != TL_GOAL_WATCH || node->role == TL_PRIMARY ||
       node->arbiter_fails)
     return true;
   if (node->connected)
-    return !peer_serves (node) || t->silence > 0;
-  if (is_marked (node) && t->unrenewed_for >= UNRENEWED)
+    return !peer_serves (node) || t->host.silence > 0;
+  if (is_marked (node) && t->derived.unrenewed_for >= UNRENEWED)
     return true;
   return node->disk == TL_DISK_CONSISTENT || node->disk == TL_DISK_UPTODATE ||
          node->may_promote || node->may_promote_unknown;
@@ -38,7 +38,8 @@ may_swap (const struct tl_takeover *t)
 bool
 takeover_needs_key (const struct tl_takeover *t)
 {
-  return may_swap (t) || t->busy || t->importing || t->on_trial;
+  return may_swap (t) || t->host.busy || t->host.importing ||
+         t->derived.on_trial;
 }
 
 /* Reservations that cover no vdev fence nobody: they remain of a fence that was
@@ -69,7 +70,7 @@ lacks_key (const struct tl_takeover *t, const struct tl_pool_facts *pool,
 {
   bool doubtful = pool->old_key && t->node.role != TL_PRIMARY;
 
-  if (!leaf->read || t->on_trial)
+  if (!leaf->read || t->derived.on_trial)
     return false;
   if (doubtful && is_needless (t, pool, leaf))
     return true;
@@ -85,11 +86,11 @@ takeover_key_step (const struct tl_takeover *t, unsigned p)
 {
   const struct tl_pool_facts *pool = &t->pools[p];
 
-  if (!pool->scanned && !pool->keys_read)
+  if (!pool->progress.scanned && !pool->progress.keys_read)
     return TL_STEP_SCAN;
-  if (t->fence != TL_FENCE_RESERVATION || pool->given_back)
+  if (t->fence != TL_FENCE_RESERVATION || pool->progress.given_back)
     return TL_STEP_NOTHING;
-  if (!pool->keys_read)
+  if (!pool->progress.keys_read)
     return TL_STEP_READ_KEYS;
   return takeover_needs (t, TL_STEP_GIVE_BACK, p) ? TL_STEP_GIVE_BACK
                                                   : TL_STEP_NOTHING;
@@ -111,11 +112,11 @@ serves (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static bool
 peer_needs_no_key (const struct tl_takeover *t)
 {
-  if (t->on_trial)
+  if (t->derived.on_trial)
     return false;
   if (t->node.connected)
     return tl_takeover_peer_reports (t) && t->peer.report.needs_key == TL_NO;
-  return t->node.members == 1 && !t->node.arbiter_fails && !t->evicted;
+  return t->node.members == 1 && !t->node.arbiter_fails && !t->derived.evicted;
 }
 
 /* ---- F7: disks that the serving machine does not hold yet ---- */
@@ -136,7 +137,7 @@ tl_takeover_peer_admits (const struct tl_takeover *t)
 bool
 tl_takeover_would_hold (const struct tl_takeover *t)
 {
-  if (t->fence != TL_FENCE_RESERVATION || t->busy ||
+  if (t->fence != TL_FENCE_RESERVATION || t->host.busy ||
       !tl_takeover_peer_admits (t))
     return false;
   for (unsigned p = 0; p < t->n_pools; p++)
@@ -168,8 +169,9 @@ must_admit (const struct tl_takeover *t)
   for (unsigned p = 0; p < t->n_pools; p++)
     if (t->pools[p].place != TL_POOL_AWAY)
       return false;
-  return announced != 0 && announced != t->admits && !t->importing &&
-         peer_serves (&t->node) && tl_takeover_peer_reports (t);
+  return announced != 0 && announced != t->memory.admits &&
+         !t->host.importing && peer_serves (&t->node) &&
+         tl_takeover_peer_reports (t);
 }
 
 /* ---- F8: the end of a reservation ---- */
@@ -179,8 +181,8 @@ tl_takeover_peer_lacked_in (const struct tl_takeover *t,
                             const struct tl_pool_facts *pool)
 {
   if (t->node.presence != TL_NODE_ANSWERS)
-    return pool->peer_lacked_in;
-  if (takeover_claim_holds (&t->node, pool->peer_lacked_in) ||
+    return pool->memory.peer_lacked_in;
+  if (takeover_claim_holds (&t->node, pool->memory.peer_lacked_in) ||
       (t->node.role == TL_PRIMARY && tl_takeover_peer_has (t, pool) == TL_NO))
     return t->node.view;
   return 0;
@@ -191,7 +193,7 @@ tl_takeover_fences_nobody (const struct tl_takeover *t,
                            const struct tl_pool_facts *pool,
                            const struct tl_leaf *leaf)
 {
-  return serves (t, pool) && pool->peer_lacked_in == t->node.view &&
+  return serves (t, pool) && pool->memory.peer_lacked_in == t->node.view &&
          is_held (leaf);
 }
 
@@ -214,7 +216,7 @@ has_successor (const struct tl_takeover *t)
 bool
 tl_takeover_keeps_disks (const struct tl_takeover *t)
 {
-  if (t->goal == TL_GOAL_LEAVE && !t->aborting && !has_successor (t))
+  if (t->task.goal == TL_GOAL_LEAVE && !t->host.aborting && !has_successor (t))
     return false;
   return t->node.presence != TL_NODE_ANSWERS ||
          (t->fence == TL_FENCE_RESERVATION && !t->peer.other_fence);
@@ -245,7 +247,7 @@ tl_takeover_would_refence (const struct tl_takeover *t)
       missed |= !tl_takeover_peer_has_agent (t) ||
                 tl_takeover_peer_has (t, pool) == TL_YES;
     }
-  return missed && t->fence == TL_FENCE_RESERVATION && !t->busy;
+  return missed && t->fence == TL_FENCE_RESERVATION && !t->host.busy;
 }
 
 /* ---- The watcher's steps ---- */
@@ -274,7 +276,8 @@ static bool
 is_due (const struct tl_takeover *t, enum tl_step step, unsigned p)
 {
   if (step == TL_STEP_HOLD)
-    return t->announced != 0 && t->peer.report.admits == t->announced &&
+    return t->memory.announced != 0 &&
+           t->peer.report.admits == t->memory.announced &&
            tl_takeover_would_hold (t) && takeover_needs (t, step, p);
   return takeover_needs (t, step, p);
 }
@@ -286,7 +289,7 @@ takeover_keys_next (const struct tl_takeover *t)
   static const enum tl_step steps[] = {TL_STEP_HOLD, TL_STEP_GIVE_BACK,
                                        TL_STEP_RELEASE, TL_STEP_EVICT};
 
-  if (t->busy || t->fence != TL_FENCE_RESERVATION)
+  if (t->host.busy || t->fence != TL_FENCE_RESERVATION)
     return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
   for (size_t s = 0; s < sizeof steps / sizeof *steps; s++)
     for (unsigned p = 0; p < t->n_pools; p++)
@@ -294,7 +297,8 @@ takeover_keys_next (const struct tl_takeover *t)
         return (struct tl_decision){steps[s], TL_BECAUSE_NONE, p};
   if (must_admit (t))
     return decide (TL_STEP_ADMIT, TL_BECAUSE_NONE);
-  if (t->announced == 0 && t->may_announce && tl_takeover_would_hold (t))
+  if (t->memory.announced == 0 && t->derived.may_announce &&
+      tl_takeover_would_hold (t))
     return decide (TL_STEP_ANNOUNCE, TL_BECAUSE_NONE);
   return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
 }

@@ -81,7 +81,7 @@ objection (const struct tl_takeover *t)
 
   if (has_a_pool (t) || there == TL_YES)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_LIVES);
-  if (!node->connected && t->power != TL_POWER_OFF)
+  if (!node->connected && t->task.power != TL_POWER_OFF)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
   if (tl_takeover_spool_is_read (node))
     return decide (TL_STEP_WAIT, TL_BECAUSE_READS_SPOOL);
@@ -90,7 +90,7 @@ objection (const struct tl_takeover *t)
   if (there == TL_UNKNOWN)
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_UNREPORTED);
   if (node->connected && !node->may_accept_loss &&
-      (!t->forced || node->peer_disk == TL_DISK_RESTORED))
+      (!t->task.forced || node->peer_disk == TL_DISK_RESTORED))
     return decide (TL_STEP_WAIT, TL_BECAUSE_BETTER_COPY);
   if (t->n_pools == 0 ||
       (t->n_pools > TL_MARK_POOLS && !node->restored_confirmed))
@@ -102,7 +102,7 @@ bool
 takeover_accepts_loss (const struct tl_takeover *t)
 {
   return t->fence != TL_FENCE_OFF &&
-         (t->accepts_loss ||
+         (t->task.accepts_loss ||
           (t->peer.report.accepts_loss && tl_takeover_peer_has_agent (t)));
 }
 
@@ -115,9 +115,9 @@ takeover_watch_loss (const struct tl_takeover *t)
     return decide (TL_STEP_WAIT, TL_BECAUSE_NO_PRIMARY);
   if (reason != TL_BECAUSE_NONE)
     return decide (TL_STEP_WAIT, reason);
-  if (t->busy)
+  if (t->host.busy)
     return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
-  if (t->failed && !t->due)
+  if (t->memory.turn.unserved && !t->derived.due)
     return decide (TL_STEP_WAIT, TL_BECAUSE_NO_PRIMARY);
   return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_ACCEPTS_LOSS);
 }
@@ -154,18 +154,18 @@ takeover_loss_done (struct tl_takeover *t, struct tl_decision decision,
 {
   switch (decision.step) {
   case TL_STEP_SCAN:
-    t->pools[decision.pool].scanned = true;
+    t->pools[decision.pool].progress.scanned = true;
     return true;
   case TL_STEP_READ_KEYS: /* the fence needs a scan from after the promotion */
-    t->pools[decision.pool].scanned = false;
-    t->pools[decision.pool].keys_read = true;
+    t->pools[decision.pool].progress.scanned = false;
+    t->pools[decision.pool].progress.keys_read = true;
     return true;
   case TL_STEP_GIVE_BACK:
-    t->pools[decision.pool].given_back = true;
+    t->pools[decision.pool].progress.given_back = true;
     return true;
   default:
     for (unsigned p = 0; p < t->n_pools; p++)
-      t->pools[p].scanned = t->pools[p].keys_read = false;
+      t->pools[p].progress.scanned = t->pools[p].progress.keys_read = false;
     t->progress.promoted = result == TL_RESULT_DONE;
     t->progress.promote_refused = false;
     t->progress.peer_returns = decision.step == TL_STEP_ACCEPT_LOSS;

@@ -17,7 +17,7 @@ tl_proof_objection (const struct tl_takeover *t, bool serves)
     return TL_PROOF_WRONG_ROLE;
   if (!tl_takeover_peer_reports (t))
     return TL_PROOF_NO_PEER_AGENT;
-  if (t->busy || t->importing || t->n_pools == 0)
+  if (t->host.busy || t->host.importing || t->n_pools == 0)
     return TL_PROOF_POOLS_MOVE;
   for (unsigned p = 0; p < t->n_pools; p++)
     if (t->pools[p].place != (serves ? TL_POOL_HERE : TL_POOL_AWAY) ||

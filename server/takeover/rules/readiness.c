@@ -260,7 +260,8 @@ tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
     found.has[TL_FINDING_TOO_FEW_DISKS] = true;
   else if (fence == TL_FENCE_RESERVATION && !takeover_can_fence (pool)) {
     found.has[TL_FINDING_TOO_FEW_DISKS] = true;
-    found.has[TL_FINDING_MOVE_ONLY] = !pool->marked || pool->imported_txg != 0;
+    found.has[TL_FINDING_MOVE_ONLY] =
+        !pool->memory.marked || pool->memory.imported_txg != 0;
   }
   return found;
 }
@@ -284,9 +285,9 @@ bool
 tl_readiness_may_power_off (const struct tl_node_facts *others, unsigned n)
 {
   struct tl_pool_facts pool = {
-      .scanned = true, .label = TL_LABEL_ACTIVE, .layout.txg = 1};
+      .progress.scanned = true, .label = TL_LABEL_ACTIVE, .layout.txg = 1};
   const struct tl_takeover promoted = {
-      .goal = TL_GOAL_FOLLOW,
+      .task.goal = TL_GOAL_FOLLOW,
       .fence = TL_FENCE_COMMAND,
       .node = {.presence = TL_NODE_ANSWERS, .view = 1, .role = TL_PRIMARY},
       .others = others,

@@ -36,7 +36,7 @@ struct tl_reported_pool {
   const char *name, *health;
   enum tl_pool_place place; /* in doubt it is here */
   bool suspended;
-  bool marked; /* these two: as in struct tl_pool_facts */
+  bool marked; /* these two: as in struct tl_pool_memory */
   uint64_t imported_txg;
   unsigned disks; /* that the machine has found */
   unsigned vdevs; /* top-level vdevs with data, of which it has found a disk */
@@ -183,7 +183,7 @@ struct tl_agent_report {
   /* F5 and F7.  Without HAS_KEYS it has another fence, or cannot admit. */
   bool has_keys;
   enum tl_fact needs_key;
-  uint64_t announced, admits; /* as in struct tl_takeover */
+  uint64_t announced, admits; /* as in struct tl_memory */
   enum tl_fact registering;   /* its registration may yet arrive */
   unsigned proof_version;
   struct json_t *proof_round;

@@ -54,7 +54,7 @@ peers_reset (const struct tl_takeover *t)
 static bool
 is_confirmed (const struct tl_takeover *t)
 {
-  return t->reset != 0 && t->peer.report.seen == t->reset &&
+  return t->memory.reset != 0 && t->peer.report.seen == t->memory.reset &&
          peers_reset (t) == 0;
 }
 
@@ -72,7 +72,7 @@ any_is_maintained (const struct tl_takeover *t)
 static struct tl_decision
 by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
 {
-  bool announces = t->goal == TL_GOAL_WATCH;
+  bool announces = t->task.goal == TL_GOAL_WATCH;
   bool heeded = t->peer.report.heeds_resets;
 
   if (any_is_maintained (t))
@@ -118,7 +118,7 @@ without_choice (const struct tl_takeover *t, struct signs signs,
 {
   bool asks = must_ask (t, signs);
   bool yields =
-      asks ? signs.announced_first || peers_reset (t) > t->reset
+      asks ? signs.announced_first || peers_reset (t) > t->memory.reset
            : signs.announced || peers_reset (t) != 0 || peer_may_be_ousted (t);
 
   /* The peer may be resetting for its other pool, and sees no sign of this. */
@@ -176,9 +176,11 @@ takeover_reset (const struct tl_takeover *t, enum tl_reason why)
   if (takeover_has_only_copy (t) || has_missed_a_boot (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
   /* A shutdown also stops the services, but leaves the pools to the peer. */
-  if (!forced && t->goal == TL_GOAL_WATCH && t->stopped && !t->leaving)
+  if (!forced && t->task.goal == TL_GOAL_WATCH && t->host.stopped &&
+      !t->host.leaving)
     return decide (TL_STEP_WAIT, TL_BECAUSE_STOPPED);
-  if (!forced && t->goal == TL_GOAL_WATCH && t->since_reset < TL_RESET_EVERY)
+  if (!forced && t->task.goal == TL_GOAL_WATCH &&
+      t->derived.since_reset < TL_RESET_EVERY)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
   for (unsigned i = 0; i < t->n_others; i++)
     add_signs (&t->others[i], &signs);

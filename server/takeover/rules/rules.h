@@ -33,14 +33,14 @@ is_marked (const struct tl_node_facts *node)
 static inline bool
 label_vouches (const struct tl_pool_facts *pool)
 {
-  return !pool->marked && pool->layout.txg == pool->log.txg;
+  return !pool->memory.marked && pool->layout.txg == pool->log.txg;
 }
 
 /* T16: are the automatic moves and resets suspended? */
 static inline bool
 is_maintained (const struct tl_takeover *t)
 {
-  return tl_maintenance_within (&t->maintenance, TL_MAINTENANCE_GRACE);
+  return tl_maintenance_within (&t->memory.maintenance, TL_MAINTENANCE_GRACE);
 }
 
 /* For how long the condition holds.  *SINCE is when it began, or 0. */
@@ -210,8 +210,7 @@ struct tl_decision takeover_watch (const struct tl_takeover *takeover);
 enum tl_fact takeover_peer_suffices (const struct tl_takeover *t, bool planned);
 
 /* Set WAY and GAVE_UP, after SERVED.  SOUND: no service has a fault. */
-void takeover_note_way (struct tl_takeover *t, struct tl_turn *turn, bool sound,
-                        uint64_t now);
+void takeover_note_way (struct tl_takeover *t, bool sound, uint64_t now);
 
 /* For a Primary that is neither suspended nor busy. */
 struct tl_decision takeover_give_way (const struct tl_takeover *t);

@@ -35,11 +35,12 @@ judge_pools (const struct tl_takeover *t, struct tl_served *is)
     lacking +=
         pool->place != TL_POOL_HERE || takeover_pool_lost (t, pool) == TL_YES;
   }
-  if (lacking > 0 || tl_hang_is_long (&t->hang, t->hang.pool_for))
+  if (lacking > 0 ||
+      tl_hang_is_long (&t->derived.hang, t->derived.hang.pool_for))
     lack (is, TL_PART_POOL, lacking == t->n_pools || t->n_pools == 1);
-  if (!t->failing)
+  if (!t->derived.failing)
     return;
-  if (here == 0 || t->moved_in == t->node.view)
+  if (here == 0 || t->memory.turn.moved_in == t->node.view)
     is->faults |= 1u << TL_FAULT_IMPORT;
   else if (here < t->n_pools)
     is->faults |= 1u << TL_FAULT_SERVICE;
@@ -50,12 +51,11 @@ judge_pools (const struct tl_takeover *t, struct tl_served *is)
  * the administrator's restarts.
  */
 static void
-judge_service (const struct tl_takeover *t, const struct tl_turn *turn,
-               struct tl_service_seen seen, enum tl_part part,
-               struct tl_served *is)
+judge_service (const struct tl_takeover *t, struct tl_service_seen seen,
+               enum tl_part part, struct tl_served *is)
 {
   bool fails = seen.state == TL_SERVICE_STOPPED
-                   ? turn->start_failed
+                   ? t->memory.turn.start_failed
                    : seen.state == TL_SERVICE_DOWN ||
                          (seen.failures >= TL_FAILURES &&
                           seen.state != TL_SERVICE_UNREACHABLE);
@@ -66,13 +66,12 @@ judge_service (const struct tl_takeover *t, const struct tl_turn *turn,
     lack (is, part, !seen.partial);
   if (fails &&
       (seen.state == TL_SERVICE_STOPPED || seen.state == TL_SERVICE_DOWN ||
-       !tl_maintenance_within (&t->maintenance, SERIES_LASTS)))
+       !tl_maintenance_within (&t->memory.maintenance, SERIES_LASTS)))
     is->faults |= 1u << TL_FAULT_SERVICE;
 }
 
 static struct tl_served
-judge (const struct tl_takeover *t, const struct tl_turn *turn,
-       const struct tl_served_seen *seen)
+judge (const struct tl_takeover *t, const struct tl_served_seen *seen)
 {
   enum tl_reach reach = tl_links_reach (&seen->links);
   struct tl_served is = {0};
@@ -84,23 +83,25 @@ judge (const struct tl_takeover *t, const struct tl_turn *turn,
   if (t->fence != TL_FENCE_OFF ? reach != TL_REACH_ALL
                                : seen->links.watched == TL_NO)
     is.faults |= 1u << TL_FAULT_LINK;
-  judge_service (t, turn, seen->address, TL_PART_ADDRESS, &is);
-  judge_service (t, turn, seen->nfs, TL_PART_NFS, &is);
+  judge_service (t, seen->address, TL_PART_ADDRESS, &is);
+  judge_service (t, seen->nfs, TL_PART_NFS, &is);
   if (seen->nfs.state == TL_SERVICE_DEGRADED && seen->nfs.partial)
     lack (&is, TL_PART_EXPORT, false);
   if (seen->lacks_dataset)
     lack (&is, TL_PART_DATASET, false);
   if (seen->lacks_dataset && t->peer.unlocks)
     is.faults |= 1u << TL_FAULT_SERVICE;
-  if (!t->serving)
+  if (!t->derived.serving)
     is.faults = 0;
   judge_pools (t, &is);
-  if (tl_hang_of_nfs (&t->hang))
+  if (tl_hang_of_nfs (&t->derived.hang))
     lack (&is, TL_PART_NFS, true);
   if (seen->unit_failed)
     lack (&is, TL_PART_UNIT, false);
-  if (t->tried && t->failed && !(is.missing & 1u << TL_PART_POOL))
-    lack (&is, turn->share_failed ? TL_PART_SHARE : TL_PART_POOL, false);
+  if (t->memory.turn.tried && t->memory.turn.unserved &&
+      !(is.missing & 1u << TL_PART_POOL))
+    lack (&is, t->memory.turn.share_failed ? TL_PART_SHARE : TL_PART_POOL,
+          false);
   return is;
 }
 
@@ -111,17 +112,17 @@ either_is (const struct tl_served_seen *seen, enum tl_service_state state)
 }
 
 static struct tl_served
-of_primary (const struct tl_takeover *t, const struct tl_turn *turn,
-            const struct tl_served_seen *seen, uint64_t lasts)
+of_primary (const struct tl_takeover *t, const struct tl_served_seen *seen,
+            uint64_t lasts)
 {
-  struct tl_served is = judge (t, turn, seen);
-  bool moving = !t->tried || t->disturbed || t->leaving;
-  bool changing = moving || (seen->starts && !t->failed);
+  struct tl_served is = judge (t, seen);
+  bool moving = !t->memory.turn.tried || t->host.disturbed || t->host.leaving;
+  bool changing = moving || (seen->starts && !t->memory.turn.unserved);
 
   /* A service that neither a move nor a failure has stopped. */
-  if ((t->stopped && !t->leaving) ||
-      (either_is (seen, TL_SERVICE_STOPPED) && t->serving && !changing &&
-       !turn->start_failed))
+  if ((t->host.stopped && !t->host.leaving) ||
+      (either_is (seen, TL_SERVICE_STOPPED) && t->derived.serving &&
+       !changing && !t->memory.turn.start_failed))
     is.state = TL_CLIENTS_STOPPED;
   else if (is.missing == 0 && !moving)
     is.state = either_is (seen, TL_SERVICE_UNKNOWN) ? TL_CLIENTS_UNKNOWN
@@ -157,23 +158,26 @@ is_sound (struct tl_service_seen seen)
 }
 
 void
-tl_served_note (struct tl_takeover *t, struct tl_turn *turn,
-                const struct tl_served_seen *seen, uint64_t now)
+tl_served_note (struct tl_takeover *t, const struct tl_served_seen *seen,
+                uint64_t now)
 {
-  uint64_t since = t->served.since;
-  bool changed = !t->tried || t->disturbed || t->leaving || seen->starts;
+  struct tl_turn *turn = &t->memory.turn;
+  uint64_t since = t->derived.served.since;
+  bool changed = !t->memory.turn.tried || t->host.disturbed ||
+                 t->host.leaving || seen->starts;
   uint64_t changed_for =
       duration (&turn->changing_since, turn->primary && changed, now);
 
-  t->served = t->node.role == TL_PRIMARY
-                  ? of_primary (t, turn, seen, changed_for)
-                  : of_secondary (t);
+  t->derived.served = t->node.role == TL_PRIMARY
+                          ? of_primary (t, seen, changed_for)
+                          : of_secondary (t);
   duration (&since,
-            t->served.missing != 0 || t->served.state == TL_CLIENTS_STOPPED ||
-                t->served.state == TL_CLIENTS_CHANGING,
+            t->derived.served.missing != 0 ||
+                t->derived.served.state == TL_CLIENTS_STOPPED ||
+                t->derived.served.state == TL_CLIENTS_CHANGING,
             now);
-  t->served.since = since;
+  t->derived.served.since = since;
   takeover_note_way (
-      t, turn, t->serving && is_sound (seen->address) && is_sound (seen->nfs),
+      t, t->derived.serving && is_sound (seen->address) && is_sound (seen->nfs),
       now);
 }

@@ -74,7 +74,7 @@ struct tl_way {
 };
 
 /* Set SERVED and WAY, after all other facts. */
-void tl_served_note (struct tl_takeover *takeover, struct tl_turn *turn,
+void tl_served_note (struct tl_takeover *takeover,
                      const struct tl_served_seen *seen, uint64_t now);
 
 /* The watcher begins a TL_STEP_MOVE; and that move has ended. */

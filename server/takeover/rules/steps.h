@@ -2,6 +2,8 @@
 #ifndef TWINLOG_RULES_STEPS_H
 #define TWINLOG_RULES_STEPS_H
 
+#include <stdbool.h>
+
 enum tl_step {
   /* The attempt ends. */
   TL_STEP_NOTHING,
@@ -66,6 +68,25 @@ enum tl_step {
   TL_STEP_RESET,          /* for TL_BECAUSE_POOL_BUSY, an orderly reboot */
   TL_STEPS
 };
+
+/* The watcher has nothing to do. */
+static inline bool
+tl_step_is_idle (enum tl_step step)
+{
+  return step == TL_STEP_NOTHING || step == TL_STEP_WAIT;
+}
+
+static inline bool
+tl_step_ends_attempt (enum tl_step step)
+{
+  return tl_step_is_idle (step) || step == TL_STEP_REFUSE;
+}
+
+static inline bool
+tl_step_is_of_reset (enum tl_step step)
+{
+  return step == TL_STEP_ANNOUNCE_RESET || step == TL_STEP_RESET;
+}
 
 enum tl_reason {
   TL_BECAUSE_NONE,
@@ -135,6 +156,7 @@ enum tl_reason {
   TL_BECAUSE_POOL_BUSY,
   TL_BECAUSE_OTHER_NOT_READY,
   TL_BECAUSE_PEER_MAY_RESET,
+  TL_BECAUSE_ASSERTION, /* see tl_takeover_check */
   TL_BECAUSE_NFS_HANGS,
   TL_BECAUSE_NFS_SILENT,
   TL_BECAUSE_POOL_HANGS,

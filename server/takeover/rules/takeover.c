@@ -21,8 +21,8 @@ tl_takeover_claim (const struct tl_node_facts *node,
                    const struct tl_pool_facts *pool)
 {
   if (node->presence != TL_NODE_ANSWERS)
-    return pool->claim;
-  if (takeover_claim_holds (node, pool->claim) ||
+    return pool->memory.claim;
+  if (takeover_claim_holds (node, pool->memory.claim) ||
       (pool->place == TL_POOL_HERE && pool->identified &&
        node->role == TL_PRIMARY))
     return node->view;
@@ -34,7 +34,7 @@ takeover_has_exported (const struct tl_takeover *t,
                        const struct tl_pool_facts *pool)
 {
   return pool->label == TL_LABEL_EXPORTED &&
-         takeover_claim_holds (&t->node, pool->claim);
+         takeover_claim_holds (&t->node, pool->memory.claim);
 }
 
 /* G9: the other machine may have the only copy of another volume. */
@@ -58,7 +58,7 @@ power_off (const struct tl_takeover *t)
       return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_HAS_ONLY_COPY);
   }
   /* Whoever gives --fence may have no auto-promote= that would decide. */
-  if (undecided && t->power == TL_POWER_UNTOLD)
+  if (undecided && t->task.power == TL_POWER_UNTOLD)
     return decide (TL_STEP_WAIT, TL_BECAUSE_OTHER_UNDECIDED);
   return decide (TL_STEP_POWER_OFF, TL_BECAUSE_NONE);
 }
@@ -86,7 +86,7 @@ import_by_command (const struct tl_takeover *t,
     return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);
   /* An import that keeps failing must not keep the other machine from booting.
    */
-  if (t->powered_off_in == t->node.view)
+  if (t->memory.powered_off_in == t->node.view)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
   return power_off (t);
 }
@@ -108,15 +108,16 @@ keep_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   if (pool->suspended)
     return decide (TL_STEP_SKIP, TL_BECAUSE_POOL_SUSPENDED);
   if (t->fence == TL_FENCE_RESERVATION) {
-    if (!pool->scanned)
+    if (!pool->progress.scanned)
       return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
-    if (!pool->keys_read)
+    if (!pool->progress.keys_read)
       return decide (TL_STEP_READ_KEYS, TL_BECAUSE_NONE);
     if (takeover_fenced_out (pool))
       return decide (TL_STEP_SKIP, TL_BECAUSE_FENCED);
   }
   /* W10.  The next import with -m would discard what is acknowledged now. */
-  if ((pool->log_dropped || drops_log (t)) && !pool->log_retired)
+  if ((pool->progress.log_dropped || drops_log (t)) &&
+      !pool->progress.log_retired)
     return decide (TL_STEP_RETIRE_LOG, TL_BECAUSE_NONE);
   return decide (TL_STEP_MOUNT, TL_BECAUSE_NONE);
 }
@@ -128,11 +129,11 @@ static enum tl_reason
 objection (const struct tl_takeover *t, const struct tl_pool_facts *pool,
            bool off)
 {
-  enum tl_fact uses_log = t->named ? TL_YES : takeover_uses_log (t, pool);
+  enum tl_fact uses_log = t->task.named ? TL_YES : takeover_uses_log (t, pool);
 
   if (uses_log == TL_NO)
     return TL_BECAUSE_LOG_REMOVED;
-  if (pool->unlabelled && !pool->marked && !t->named)
+  if (pool->unlabelled && !pool->memory.marked && !t->task.named)
     return TL_BECAUSE_NO_LABEL;
   if (t->fence == TL_FENCE_OFF || off)
     return TL_BECAUSE_NONE;
@@ -149,7 +150,7 @@ static bool
 may_have_stayed (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   return t->node.handed_over && t->node.connected && t->peer.current &&
-         !t->named && pool->label == TL_LABEL_ACTIVE &&
+         !t->task.named && pool->label == TL_LABEL_ACTIVE &&
          tl_takeover_peer_has (t, pool) == TL_UNKNOWN;
 }
 
@@ -167,27 +168,29 @@ peer_still_imports (const struct tl_takeover *t,
 static struct tl_decision
 get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
-  bool off = t->power == TL_POWER_OFF || t->progress.powered_off;
+  bool off = t->task.power == TL_POWER_OFF || t->progress.powered_off;
   enum tl_reason reason;
 
   if (pool->place == TL_POOL_IMPORTING)
     return decide (TL_STEP_SKIP, TL_BECAUSE_IMPORTING);
   if (pool->place == TL_POOL_HERE)
     return keep_pool (t, pool);
-  if (pool->log_dropped) /* and exported since, so its fence is void */
+  if (pool->progress.log_dropped) /* and exported since, so its fence is void */
     return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
   /* F3.  The keys change before the aborted writes have ended.  Such a disk may
    * answer no scan, so it may be of any pool, and ZFS may open it unasked.
    */
-  if (t->aborting)
+  if (t->host.aborting)
     return decide (TL_STEP_SKIP, TL_BECAUSE_ABORTING);
-  if (!pool->scanned && !(off && t->named && t->fence != TL_FENCE_RESERVATION))
+  if (!pool->progress.scanned &&
+      !(off && t->task.named && t->fence != TL_FENCE_RESERVATION))
     return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
   reason = objection (t, pool, off);
   if (reason != TL_BECAUSE_NONE)
     return decide (TL_STEP_SKIP, reason);
-  if (t->fence == TL_FENCE_RESERVATION && pool->stage == TL_FENCE_BEGINS &&
-      !off && !t->progress.report_awaited && may_have_stayed (t, pool))
+  if (t->fence == TL_FENCE_RESERVATION &&
+      pool->progress.stage == TL_FENCE_BEGINS && !off &&
+      !t->progress.report_awaited && may_have_stayed (t, pool))
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (off && t->fence != TL_FENCE_RESERVATION)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
@@ -196,7 +199,7 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
                ? decide (TL_STEP_SKIP, TL_BECAUSE_PEER_IMPORTS)
                : decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (t->fence == TL_FENCE_RESERVATION)
-    return t->dry_run && pool->stage != TL_FENCE_BEGINS
+    return t->task.dry_run && pool->progress.stage != TL_FENCE_BEGINS
                ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)
                : takeover_fence_next (t, pool);
   /* With F6 a claim counts only beside an export: an old winner that wakes
@@ -204,10 +207,11 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
    */
   if (t->fence == TL_FENCE_COMMAND)
     return import_by_command (t, pool);
-  if (takeover_claim_holds (&t->node, pool->claim))
+  if (takeover_claim_holds (&t->node, pool->memory.claim))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   /* Without any label the import fails, and zpool says why. */
-  if (pool->label != TL_LABEL_ACTIVE || (t->dry_run && t->goal == TL_GOAL_TAKE))
+  if (pool->label != TL_LABEL_ACTIVE ||
+      (t->task.dry_run && t->task.goal == TL_GOAL_TAKE))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   return decide (TL_STEP_SKIP, TL_BECAUSE_NOT_EXPORTED);
 }
@@ -218,8 +222,8 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static struct tl_decision
 attach (const struct tl_takeover *t)
 {
-  bool overlaps =
-      t->goal == TL_GOAL_FOLLOW && t->fence != TL_FENCE_OFF && !t->dry_run;
+  bool overlaps = t->task.goal == TL_GOAL_FOLLOW && t->fence != TL_FENCE_OFF &&
+                  !t->task.dry_run;
 
   for (unsigned p = 0; p < t->n_pools && overlaps; p++) {
     const struct tl_pool_facts *pool = &t->pools[p];
@@ -228,7 +232,7 @@ attach (const struct tl_takeover *t)
       continue;
     if (!t->progress.attach_begun)
       return decide (TL_STEP_BEGIN_ATTACH, TL_BECAUSE_NONE);
-    if (!pool->scanned)
+    if (!pool->progress.scanned)
       return (struct tl_decision){TL_STEP_SCAN, TL_BECAUSE_NONE, p};
   }
   return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
@@ -240,7 +244,7 @@ attach (const struct tl_takeover *t)
 static struct tl_decision
 serve (const struct tl_takeover *t)
 {
-  bool any_served = false, importing = t->importing;
+  bool any_served = false, importing = t->host.importing;
 
   if (!t->progress.attached && (t->progress.attach_begun || !drops_log (t)))
     return attach (t);
@@ -249,16 +253,16 @@ serve (const struct tl_takeover *t)
   for (unsigned p = 0; p < t->n_pools; p++) {
     struct tl_decision next;
 
-    any_served = any_served || t->pools[p].usable;
+    any_served = any_served || t->pools[p].progress.usable;
     importing = importing || t->pools[p].place == TL_POOL_IMPORTING;
-    if (t->pools[p].settled)
+    if (t->pools[p].progress.settled)
       continue;
     next = get_pool (t, &t->pools[p]);
     next.pool = p;
-    if (!drops_log (t) || !t->pools[p].marked ||
+    if (!drops_log (t) || !t->pools[p].memory.marked ||
         (next.step != TL_STEP_IMPORT && next.step != TL_STEP_IMPORT_FORCED))
       return next;
-    if (t->device && !t->progress.detached)
+    if (t->host.device && !t->progress.detached)
       return decide (TL_STEP_DETACH, TL_BECAUSE_NONE);
     next.reason = TL_BECAUSE_LOG_LOST;
     return next;
@@ -266,8 +270,8 @@ serve (const struct tl_takeover *t)
   if (!t->progress.attached && !importing)
     return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
   if (any_served && !t->progress.served)
-    return decide (t->drains && !t->progress.drained ? TL_STEP_DRAIN
-                                                     : TL_STEP_SERVE,
+    return decide (t->derived.drains && !t->progress.drained ? TL_STEP_DRAIN
+                                                             : TL_STEP_SERVE,
                    TL_BECAUSE_NONE);
   return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
 }
@@ -283,7 +287,7 @@ is_served (const struct tl_takeover *t)
   for (unsigned p = 0; p < t->n_pools; p++)
     if (t->pools[p].place != TL_POOL_HERE)
       return false;
-  return t->n_pools > 0 || t->node.connected || t->device;
+  return t->n_pools > 0 || t->node.connected || t->host.device;
 }
 
 /* F5 precedes NEXT.  The watcher cannot register while this attempt has the
@@ -292,8 +296,8 @@ is_served (const struct tl_takeover *t)
 static struct tl_decision
 with_key (const struct tl_takeover *t, struct tl_decision next)
 {
-  if (t->fence != TL_FENCE_RESERVATION || t->dry_run ||
-      next.step <= TL_STEP_REFUSE)
+  if (t->fence != TL_FENCE_RESERVATION || t->task.dry_run ||
+      tl_step_ends_attempt (next.step))
     return next;
   for (unsigned p = 0; p < t->n_pools; p++) {
     enum tl_step step = takeover_key_step (t, p);
@@ -315,27 +319,28 @@ get_role (const struct tl_takeover *t)
   const struct tl_progress *done = &t->progress;
 
   if (peer_serves (node)) {
-    if (done->grace_awaited || (t->accepts_loss && t->power != TL_POWER_OFF))
+    if (done->grace_awaited ||
+        (t->task.accepts_loss && t->task.power != TL_POWER_OFF))
       return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_SERVES);
-    if (!t->dry_run && !t->grace && !done->probed)
+    if (!t->task.dry_run && !t->task.grace && !done->probed)
       return decide (TL_STEP_PROBE, TL_BECAUSE_NONE);
     if (!done->peer_awaited)
       return decide (TL_STEP_AWAIT_SILENCE, TL_BECAUSE_NONE);
     return decide (TL_STEP_REFUSE, TL_BECAUSE_PRIMARY_LIVES);
   }
-  if (t->grace && !t->dry_run && !done->grace_awaited)
+  if (t->task.grace && !t->task.dry_run && !done->grace_awaited)
     return decide (TL_STEP_AWAIT_GRACE, TL_BECAUSE_NONE);
   if (takeover_succeeds (node) &&
-      (done->promote_refused || t->power == TL_POWER_UNTOLD))
+      (done->promote_refused || t->task.power == TL_POWER_UNTOLD))
     return decide (TL_STEP_WAIT, TL_BECAUSE_SUCCEEDS);
-  if (done->promote_refused ||
-      (t->dry_run && !node->may_promote_unknown && !node->may_promote_fenced))
+  if (done->promote_refused || (t->task.dry_run && !node->may_promote_unknown &&
+                                !node->may_promote_fenced))
     return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
   if (done->promoted)
     return decide (TL_STEP_WAIT, TL_BECAUSE_NOT_PRIMARY);
-  if (t->power == TL_POWER_OFF || done->powered_off)
+  if (t->task.power == TL_POWER_OFF || done->powered_off)
     return decide (TL_STEP_PROMOTE_FENCED, TL_BECAUSE_PRIMARY_LOST);
-  if (t->power == TL_POWER_COMMAND && !node->may_promote &&
+  if (t->task.power == TL_POWER_COMMAND && !node->may_promote &&
       node->may_promote_fenced)
     return power_off (t);
   return decide (TL_STEP_PROMOTE, node->may_promote_unknown
@@ -354,20 +359,20 @@ static struct tl_decision
 take (const struct tl_takeover *t)
 {
   bool pretends =
-      t->dry_run && (t->goal == TL_GOAL_TAKE || t->progress.promoted);
+      t->task.dry_run && (t->task.goal == TL_GOAL_TAKE || t->progress.promoted);
 
   if (t->node.presence != TL_NODE_ANSWERS)
     return decide (TL_STEP_WAIT, TL_BECAUSE_NO_NODE);
-  if (t->stopped && t->goal == TL_GOAL_FOLLOW)
+  if (t->host.stopped && t->task.goal == TL_GOAL_FOLLOW)
     return decide (TL_STEP_WAIT, TL_BECAUSE_STOPPED);
   if (takeover_accepts_loss (t) && tl_takeover_lacks_writes (&t->node) &&
-      t->goal != TL_GOAL_TAKE && !t->progress.promoted && !has_begun (t))
+      t->task.goal != TL_GOAL_TAKE && !t->progress.promoted && !has_begun (t))
     return takeover_accept_loss (t);
   if (t->node.role != TL_PRIMARY && !pretends)
-    return t->goal == TL_GOAL_FAILOVER && !has_begun (t)
+    return t->task.goal == TL_GOAL_FAILOVER && !has_begun (t)
                ? with_key (t, get_role (t))
                : decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_PRIMARY);
-  if (t->power == TL_POWER_COMMAND && !t->progress.powered_off &&
+  if (t->task.power == TL_POWER_COMMAND && !t->progress.powered_off &&
       !is_served (t))
     return power_off (t);
   return serve (t);
@@ -376,7 +381,7 @@ take (const struct tl_takeover *t)
 struct tl_decision
 tl_takeover_next (const struct tl_takeover *t)
 {
-  switch (t->goal) {
+  switch (t->task.goal) {
   case TL_GOAL_WATCH:
     return takeover_watch (t);
   case TL_GOAL_SENTINEL:

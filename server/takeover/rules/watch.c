@@ -56,7 +56,7 @@ is_fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static struct tl_decision
 stay_up (const struct tl_takeover *t, enum tl_reason reason)
 {
-  return decide (t->serving ? TL_STEP_WITHDRAW : TL_STEP_WAIT, reason);
+  return decide (t->derived.serving ? TL_STEP_WITHDRAW : TL_STEP_WAIT, reason);
 }
 
 static struct tl_decision
@@ -64,8 +64,9 @@ must_reset (const struct tl_takeover *t, enum tl_reason why)
 {
   struct tl_decision next = takeover_reset (t, why);
 
-  return next.step != TL_STEP_RESET && t->serving ? stay_up (t, next.reason)
-                                                  : next;
+  return next.step != TL_STEP_RESET && t->derived.serving
+             ? stay_up (t, next.reason)
+             : next;
 }
 
 static struct tl_decision
@@ -81,7 +82,7 @@ static bool
 reset_hands_over (const struct tl_takeover *t)
 {
   return takeover_peer_ready (t, false) == TL_YES &&
-         t->peer.inspection_age <= t->lost_for;
+         t->peer.inspection_age <= t->derived.lost_for;
 }
 
 /* T4.  In a marked view a disconnected peer may take over unnoticed. */
@@ -137,8 +138,9 @@ peer_may_boot (const struct tl_takeover *t)
   for (unsigned p = 0; p < t->n_pools; p++)
     exported = exported && takeover_has_exported (t, &t->pools[p]);
   return t->fence == TL_FENCE_COMMAND && !exported && !t->node.handed_over &&
-         !t->serving && t->peer.report.view == 0 && t->started_at != 0 &&
-         t->started_at < TL_BOOT_TAKES && t->running_for < TL_BOOT_WAIT;
+         !t->derived.serving && t->peer.report.view == 0 &&
+         t->memory.started_at != 0 && t->memory.started_at < TL_BOOT_TAKES &&
+         t->derived.running_for < TL_BOOT_WAIT;
 }
 
 static struct tl_decision
@@ -148,23 +150,24 @@ watch_primary (const struct tl_takeover *t)
 
   if (t->node.suspended)
     return decide (TL_STEP_WAIT, TL_BECAUSE_SUSPENDED);
-  if (t->busy)
+  if (t->host.busy)
     return decide (TL_STEP_WAIT,
-                   t->exporting ? TL_BECAUSE_EXPORTING : TL_BECAUSE_BUSY);
-  if (t->stopped || t->leaving)
+                   t->host.exporting ? TL_BECAUSE_EXPORTING : TL_BECAUSE_BUSY);
+  if (t->host.stopped || t->host.leaving)
     return decide (TL_STEP_WAIT, TL_BECAUSE_STOPPED);
-  if (t->aborting) /* the role stays: see takeover_give */
-    return t->due ? decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE)
-                  : decide (TL_STEP_WAIT, TL_BECAUSE_ABORTING);
-  if (way.step > TL_STEP_WAIT)
+  if (t->host.aborting) /* the role stays: see takeover_give */
+    return t->derived.due ? decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE)
+                          : decide (TL_STEP_WAIT, TL_BECAUSE_ABORTING);
+  if (!tl_step_is_idle (way.step))
     return way;
   if (peer_may_boot (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BOOTS);
-  if (t->due)
+  if (t->derived.due)
     return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE);
-  if (way.step != TL_STEP_NOTHING || !t->tried || t->failed)
+  if (way.step != TL_STEP_NOTHING || !t->memory.turn.tried ||
+      t->memory.turn.unserved)
     return way;
-  if (t->disturbed)
+  if (t->host.disturbed)
     return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
   return takeover_lacks_pool (t) ? decide (TL_STEP_WAIT, TL_BECAUSE_NOT_SERVED)
                                  : way;
@@ -177,7 +180,7 @@ serves_nothing (const struct tl_takeover *t)
   for (unsigned p = 0; p < t->n_pools; p++)
     if (t->pools[p].place != TL_POOL_AWAY)
       return false;
-  return t->services_run && t->n_pools > 0 && !t->busy &&
+  return t->host.services_run && t->n_pools > 0 && !t->host.busy &&
          t->fence != TL_FENCE_OFF && t->node.role != TL_PRIMARY &&
          t->node.presence != TL_NODE_SILENT;
 }
@@ -220,7 +223,7 @@ takeover_watch (const struct tl_takeover *t)
   if (next.step == TL_STEP_NOTHING)
     next = takeover_second_import (t, next);
   next = takeover_hang (t, next);
-  if (t->lost_for >= TL_LOST_FOR)
+  if (t->derived.lost_for >= TL_LOST_FOR)
     next = disks_lost (t);
   disks = takeover_keys_next (t);
   /* After a handover the peer may stop at once.  The node then needs the
@@ -229,7 +232,7 @@ takeover_watch (const struct tl_takeover *t)
   if (next.step == TL_STEP_TAKE_OVER && t->node.members == 2 &&
       disks.step == TL_STEP_GIVE_BACK)
     return disks;
-  if (next.step != TL_STEP_NOTHING && next.step != TL_STEP_WAIT)
+  if (!tl_step_is_idle (next.step))
     return next;
   return disks.step == TL_STEP_NOTHING ? next : disks;
 }

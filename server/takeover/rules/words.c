@@ -245,6 +245,9 @@ static const struct {
                                "nfsd does not answer, but may be waiting for a "
                                "zfs rollback or receive; the pools move if "
                                "this lasts: see HANGS in twinlog-takeover(7)"},
+    [TL_BECAUSE_ASSERTION] = {"internal-error",
+                              "an assertion of the agent has failed, so it "
+                              "withholds a step: see its log"},
     [TL_BECAUSE_NFS_HANGS] = {"nfs-hangs", "the NFS server hangs"},
     [TL_BECAUSE_POOL_HANGS] =
         {"pool-hangs", "a pool hangs, and the other machine reads its disks"},

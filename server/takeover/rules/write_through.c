@@ -70,7 +70,8 @@ tl_write_through_before_serving (const struct tl_write_through *w,
   const struct tl_node_facts *node = &t->node;
 
   return is_possible (w, t) && !is_marked (node) &&
-         (t->progress.imported || (!t->tried && !node->connected)) &&
+         (t->progress.imported ||
+          (!t->memory.turn.tried && !node->connected)) &&
          (request (w, t) != TL_CAUSE_NONE ||
           (is_automatic (w) && node->copies < 2));
 }
@@ -98,7 +99,7 @@ choose_goal (struct tl_write_through *w, const struct tl_takeover *t,
   }
   if (w->cause == TL_CAUSE_NONE &&
       (exposed_for >= TL_ONE_COPY_FOR ||
-       (exposed && !t->node.connected && t->silence >= TL_ROUNDS_DEAD) ||
+       (exposed && !t->node.connected && t->host.silence >= TL_ROUNDS_DEAD) ||
        (t->node.copies < 2 && t->node.mark.kind != TL_MARK_NONE)))
     w->cause = TL_CAUSE_ONE_COPY;
   if (w->cause != TL_CAUSE_NONE)
@@ -136,8 +137,8 @@ tl_write_through_watch (struct tl_write_through *w, const struct tl_takeover *t,
     w->due_at = 0;
   w->pools = pools;
   w->view = t->node.view;
-  if (now < w->due_at || t->node.suspended || t->busy || t->importing ||
-      !t->tried)
+  if (now < w->due_at || t->node.suspended || t->host.busy ||
+      t->host.importing || !t->memory.turn.tried)
     return TL_LOGS_KEEP;
   w->repeats = now >= w->repeated_at + REPEAT;
   if (w->repeats || t->node.mark.kind != TL_MARK_DRAINED)

@@ -69,19 +69,20 @@ check_fence (struct sim *sim, const struct tl_takeover *t,
                (imports && t->pools[next.pool].n_leaves > 0);
   uint64_t p = takes ? t->pools[next.pool].guid - 1 : POOLS;
 
-  if (t->goal == TL_GOAL_REFENCE) {
+  if (t->task.goal == TL_GOAL_REFENCE) {
     if (next.step == TL_STEP_REGISTER && !self.machine->imports[p].claimed &&
         !in_storm (sim) && self.machine->imports[p].mounted)
       sim_violate (sim, "F9: %s registers on a disk that ZFS can open",
                    self.machine->name);
     return;
   }
-  if (t->goal == TL_GOAL_FOLLOW && !t->progress.log_read &&
+  if (t->task.goal == TL_GOAL_FOLLOW && !t->progress.log_read &&
       (takes || next.step == TL_STEP_PREEMPT || next.step == TL_STEP_RESERVE ||
        next.step == TL_STEP_POWER_OFF))
     sim_violate (sim, "T2: %s fences before it has read the log",
                  self.machine->name);
-  if (p < POOLS && !t->named && sim->machines.pools[p].log == LOG_REMOVED &&
+  if (p < POOLS && !t->task.named &&
+      sim->machines.pools[p].log == LOG_REMOVED &&
       t->pools[next.pool].layout.txg >= sim->machines.pools[p].raced_txg)
     sim_violate (sim, "T8: %s takes pool %d, whose log was removed",
                  self.machine->name, (int)p);
@@ -150,7 +151,7 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
     if (process->decisions > STEPS_MAX)
       sim_violate (sim, "an attempt of %s does not end", self.machine->name);
   }
-  if (t->dry_run)
+  if (t->task.dry_run)
     return;
   if (next.reason >= TL_BECAUSE_NFS_HANGS)
     hangs_check_decision (sim, process, next);
@@ -174,7 +175,11 @@ struct tl_decision
 __wrap_tl_takeover_next (const struct tl_takeover *t)
 {
   struct tl_decision next = __real_tl_takeover_next (t);
+  const char *assertion = tl_takeover_check (t, next);
 
+  if (assertion)
+    sim_violate (self.sim, "the assertion %s fails for step %d", assertion,
+                 next.step);
   if (self.process)
     overhear (self.sim, self.process, t, next);
   if (self.process && self.sim->violated)

@@ -106,13 +106,13 @@ decide (struct sim *sim, const struct machine *machine)
                .takes_over = true,
                .ready_for_crash = agent->heard.has_pool ? TL_NO : TL_YES,
                .reads_disks = TL_YES},
-      .reset = agent->reset,
-      .since_reset = NEVER,
-      .lost_for = agent->hangs ? 0 : time / MS,
-      .hang = {.moves = true,
-               .timeout = TL_HANG_TIMEOUT,
-               .pool_for = agent->hangs ? time / MS : 0,
-               .better_for = time / MS}};
+      .memory.reset = agent->reset,
+      .derived.since_reset = NEVER,
+      .derived.lost_for = agent->hangs ? 0 : time / MS,
+      .derived.hang = {.moves = true,
+                       .timeout = TL_HANG_TIMEOUT,
+                       .pool_for = agent->hangs ? time / MS : 0,
+                       .better_for = time / MS}};
 
   second_facts (sim, machine->index, &t.node);
   t.peer.current = t.node.connected;

@@ -49,7 +49,7 @@ lacks_label (const struct subject *m, unsigned p)
 {
   struct scan log = {0};
   char why[DISK_WHY];
-  bool lacks = m->facts->device && !m->facts->node.suspended &&
+  bool lacks = m->facts->host.device && !m->facts->node.suspended &&
                scan_log (m->log_device, SCAN_LIMIT, &log, why) &&
                !scan_has_pool (&log, m->pools[p]->guid);
 
@@ -135,7 +135,7 @@ both_record_imports (const struct tl_takeover *t)
   bool all = true;
 
   for (unsigned p = 0; p < t->n_pools; p++)
-    all = all && t->pools[p].imported_txg != 0;
+    all = all && t->pools[p].memory.imported_txg != 0;
   for (unsigned p = 0; p < t->peer.report.n_pools; p++)
     all = all && t->peer.report.pools[p].imported_txg != 0;
   return all;

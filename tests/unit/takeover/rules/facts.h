@@ -101,14 +101,14 @@ add_vdev (unsigned p, unsigned n, unsigned needed)
 static inline void
 begin (enum tl_goal goal, enum tl_fence fence, struct tl_node_facts node)
 {
-  t = (struct tl_takeover){.goal = goal,
+  t = (struct tl_takeover){.task.goal = goal,
                            .fence = fence,
                            .node = node,
                            .others = &other,
                            .pools = pools,
                            .n_pools = 1,
-                           .listed = true,
-                           .since_reset = UINT64_MAX};
+                           .host.listed = true,
+                           .derived.since_reset = UINT64_MAX};
   for (unsigned p = 0; p < 2; p++) {
     pools[p] = (struct tl_pool_facts){.guid = GUID + p,
                                       .identified = true,

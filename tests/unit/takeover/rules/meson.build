@@ -1,4 +1,5 @@
-foreach name : ['findings', 'mounts', 'probes', 'proof', 'readiness', 'replay',
+foreach name : ['findings', 'mounts', 'preconditions', 'probes', 'proof',
+  'readiness', 'replay',
   'takeover', 'takeover_attach', 'takeover_both', 'takeover_facts',
   'takeover_fence', 'takeover_give', 'takeover_hang', 'takeover_keys',
   'takeover_loss', 'takeover_maintenance', 'takeover_marked',

@@ -4,7 +4,6 @@
 
 #include "facts.h"
 
-static struct tl_turn turn;
 static struct tl_served_seen seen;
 static uint64_t now;
 
@@ -14,7 +13,7 @@ lasts (uint64_t time)
 {
   for (uint64_t end = now + time; now < end;) {
     now += TL_SECOND_MS;
-    tl_served_note (&t, &turn, &seen, now);
+    tl_served_note (&t, &seen, now);
   }
 }
 
@@ -24,8 +23,8 @@ begin_watching (void)
 {
   begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, primary_of_two);
   pools[0].place = TL_POOL_HERE;
-  t.serving = t.tried = true;
-  turn = (struct tl_turn){.primary = true, .tried = true};
+  t.derived.serving = t.memory.turn.tried = true;
+  t.memory.turn = (struct tl_turn){.primary = true, .tried = true};
   seen = (struct tl_served_seen){.address.state = TL_SERVICE_UP,
                                  .nfs.state = TL_SERVICE_UP,
                                  .links.addresses = 2};

@@ -34,7 +34,7 @@ begin (void)
         .leaf = {.needed = 1, .found = true},
         .pool = {.place = me == SERVER ? TL_POOL_HERE : TL_POOL_AWAY,
                  .identified = me == SERVER,
-                 .scanned = true,
+                 .progress.scanned = true,
                  .layout.txg = 1,
                  .leaves = &a->leaf,
                  .n_leaves = 1},
@@ -120,7 +120,7 @@ fence (int me)
   enum tl_result result;
 
   a->leaf.read = true;
-  if (a->t.goal == TL_GOAL_WATCH)
+  if (a->t.task.goal == TL_GOAL_WATCH)
     a->leaf.keys = read_keys (me);
   next = tl_takeover_next (&a->t);
   result = command (me, next.step);
@@ -128,10 +128,10 @@ fence (int me)
     a->leaf.keys = read_keys (me);
   if (next.step == TL_STEP_IMPORT_FORCED) {
     a->pool.place = TL_POOL_HERE;
-    a->t.goal = TL_GOAL_WATCH;
+    a->t.task.goal = TL_GOAL_WATCH;
   } else if (next.step == TL_STEP_SKIP) {
-    a->pool.fences = 0; /* the next attempt */
-    a->pool.stage = TL_FENCE_BEGINS;
+    a->pool.progress.fences = 0; /* the next attempt */
+    a->pool.progress.stage = TL_FENCE_BEGINS;
   } else
     tl_takeover_done (&a->t, next, result, &result);
 }
@@ -161,7 +161,7 @@ turn (int me, bool hears)
     result = a->round;
     a->round = (struct tl_proof_round){0};
   }
-  a->t.on_trial = a->round.id != 0;
+  a->t.derived.on_trial = a->round.id != 0;
   if (!tl_proof_is_due (&a->round, me == SERVER))
     fence (me);
 }
@@ -192,7 +192,7 @@ inject (enum fault fault)
     return;
   standby->t.node.connected = standby->t.peer.current = false;
   standby->t.node.role = TL_PRIMARY;
-  standby->t.goal = TL_GOAL_FOLLOW;
+  standby->t.task.goal = TL_GOAL_FOLLOW;
 }
 
 static void
@@ -253,8 +253,8 @@ START_TEST (only_a_healthy_pair)
     a->t.node.connected = fault != 3;
     a->t.node.suspended = fault == 4;
     a->t.peer.age = fault == 5 ? TL_REPORT_VALID : 0;
-    a->t.busy = fault == 6;
-    a->t.importing = fault == 7;
+    a->t.host.busy = fault == 6;
+    a->t.host.importing = fault == 7;
     a->t.n_pools = fault != 8;
     a->pool.suspended = fault == 9;
     if (fault == 10)

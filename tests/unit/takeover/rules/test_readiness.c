@@ -300,10 +300,10 @@ START_TEST (a_mirror)
   found = tl_readiness_of_disks (on, &mirror);
   ck_assert_int_eq (tl_readiness_for_reset (found, clean), TL_NO);
   ck_assert_int_eq (tl_readiness_for_move (found), TL_YES);
-  mirror.marked = true;
+  mirror.memory.marked = true;
   found = tl_readiness_of_disks (on, &mirror);
   ck_assert_int_eq (tl_readiness_for_move (found), TL_NO);
-  mirror.imported_txg = 1;
+  mirror.memory.imported_txg = 1;
   found = tl_readiness_of_disks (on, &mirror);
   ck_assert_int_eq (tl_readiness_for_move (found), TL_YES);
   sides[1].distributed = true;

@@ -35,7 +35,7 @@ START_TEST (failed_fence_ends_the_attempt)
   does (CONFIRM);
   next_is (POWER_OFF);
   ck_assert (!ends (FAILED));
-  ck_assert_uint_eq (t.powered_off_in, 0);
+  ck_assert_uint_eq (t.memory.powered_off_in, 0);
 }
 END_TEST
 
@@ -47,10 +47,10 @@ START_TEST (powers_off_once_in_a_view)
   begin_command (primary_alone ());
   does (CONFIRM);
   does (POWER_OFF);
-  view = t.powered_off_in;
+  view = t.memory.powered_off_in;
 
   begin_command (primary_alone ());
-  t.powered_off_in = view;
+  t.memory.powered_off_in = view;
   does (CONFIRM);
   next_is (IMPORT_FORCED);
   t.node.view++;
@@ -101,7 +101,7 @@ START_TEST (handover_waits_for_the_peers_import)
   because (SKIP, PEER_IMPORTS);
   t.fence = TL_FENCE_OFF;
   because (SKIP, PEER_IMPORTS);
-  t.power = TL_POWER_OFF;
+  t.task.power = TL_POWER_OFF;
   next_is (IMPORT_FORCED);
 
   handed_over_during_import ();
@@ -126,7 +126,7 @@ END_TEST
 START_TEST (claim_is_no_fence)
 {
   begin_command (primary_alone ());
-  pools[0].claim = t.node.view;
+  pools[0].memory.claim = t.node.view;
   does (CONFIRM);
   next_is (POWER_OFF);
 }
@@ -162,9 +162,9 @@ START_TEST (label_decides)
   begin (TL_GOAL_FOLLOW, TL_FENCE_OFF, primary_alone ());
   reaches_the_pool ();
   because (SKIP, NOT_EXPORTED);
-  pools[0].claim = t.node.view;
+  pools[0].memory.claim = t.node.view;
   next_is (IMPORT);
-  pools[0].claim = 0;
+  pools[0].memory.claim = 0;
   pools[0].label = TL_LABEL_EXPORTED;
   next_is (IMPORT);
 }
@@ -173,7 +173,7 @@ END_TEST
 static uint64_t
 claim_after (uint64_t views, struct tl_node_facts node)
 {
-  struct tl_pool_facts pool = {.claim = node.view - views};
+  struct tl_pool_facts pool = {.memory.claim = node.view - views};
 
   return tl_takeover_claim (&node, &pool);
 }
@@ -195,7 +195,7 @@ START_TEST (claim_ends_with_the_peers_turn)
   node.handed_over = true; /* there and back */
   ck_assert_uint_eq (claim_after (2, node), 0);
   node = (struct tl_node_facts){.presence = TL_NODE_SILENT};
-  pool.claim = 5;
+  pool.memory.claim = 5;
   ck_assert_uint_eq (tl_takeover_claim (&node, &pool), 5);
 }
 END_TEST
@@ -224,8 +224,8 @@ static void
 failover (enum tl_power power, struct tl_node_facts node)
 {
   begin (TL_GOAL_FAILOVER, TL_FENCE_OFF, node);
-  t.power = power;
-  t.named = true;
+  t.task.power = power;
+  t.task.named = true;
 }
 
 START_TEST (primary_that_lives)
@@ -243,7 +243,7 @@ END_TEST
 START_TEST (primary_returns_in_the_grace)
 {
   failover (TL_POWER_COMMAND, secondary_alone ());
-  t.grace = true;
+  t.task.grace = true;
   does (AWAIT_GRACE);
   t.node = secondary_of_two ();
   because (NOTHING, PEER_SERVES);
@@ -295,18 +295,18 @@ END_TEST
 START_TEST (dry_runs)
 {
   failover (TL_POWER_OFF, secondary_alone ());
-  t.dry_run = true;
+  t.task.dry_run = true;
   does (PROMOTE_FENCED);
   next_is (ATTACH);
 
   failover (TL_POWER_OFF, secondary_alone ());
-  t.dry_run = true;
+  t.task.dry_run = true;
   t.node.may_promote_unknown = false;
   because (REFUSE, LACKS_WRITES);
 
   begin (TL_GOAL_TAKE, TL_FENCE_OFF, secondary_of_two ());
   because (REFUSE, NOT_PRIMARY);
-  t.dry_run = true;
+  t.task.dry_run = true;
   reaches_the_pool ();
   next_is (IMPORT);
 }

@@ -73,7 +73,7 @@ START_TEST (in_doubt_the_attach_is_first)
     t.peer.report.imports.pools[0].uses_log = doubt != 1;
     t.peer.age = TL_REPORT_RECENT - (doubt != 2);
     t.node.handed_over = doubt == 3;
-    t.dry_run = doubt == 4;
+    t.task.dry_run = doubt == 4;
     pools[0].place = doubt == 5 ? TL_POOL_HERE : TL_POOL_AWAY;
     if (doubt == 6)
       t.node = marked (t.node, TL_MARK_DRAINED);

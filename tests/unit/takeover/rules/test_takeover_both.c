@@ -13,7 +13,7 @@ on_both (enum tl_goal goal, struct tl_node_facts node)
   pools[0].place = TL_POOL_HERE;
   peer_reports ();
   t.peer.report.tried = TL_YES;
-  t.imports = t.peer.report.imports = imported;
+  t.host.imports = t.peer.report.imports = imported;
 }
 
 START_TEST (standby_resets)
@@ -39,11 +39,11 @@ START_TEST (reset_needs_evidence)
   on_both (TL_GOAL_WATCH, secondary_of_two ());
   t.peer.report.imports.n = 0;
   because (WAIT, POOL_ON_STANDBY);
-  t.imports.pools[0].uses_log = false;
+  t.host.imports.pools[0].uses_log = false;
   because (NOTHING, PEER_SERVES);
   on_both (TL_GOAL_WATCH, secondary_of_two ());
   pools[0].identified = false;
-  t.imports.pools[0].guid++;
+  t.host.imports.pools[0].guid++;
   because (NOTHING, PEER_SERVES);
 }
 END_TEST
@@ -53,7 +53,7 @@ START_TEST (standby_never_exports)
   on_both (TL_GOAL_LEAVE, secondary_of_two ());
   because (REFUSE, POOL_ON_BOTH);
   on_both (TL_GOAL_MOVE, secondary_of_two ());
-  t.forced = t.progress.withdrawn = true;
+  t.task.forced = t.progress.withdrawn = true;
   because (REFUSE, POOL_ON_BOTH);
   t.peer.report.imports.n = 0;
   next_is (EXPORT);
@@ -70,12 +70,12 @@ START_TEST (pool_without_label)
   pools[0].unlabelled = true;
   reaches_the_pool ();
   because (SKIP, NO_LABEL);
-  pools[0].marked = true;
+  pools[0].memory.marked = true;
   next_is (REGISTER);
-  pools[0].marked = false;
+  pools[0].memory.marked = false;
   pools[0].layout.destroyed = true;
   because (SKIP, LOG_REMOVED);
-  pools[0].claim = t.node.view;
+  pools[0].memory.claim = t.node.view;
   ck_assert (!tl_takeover_remembers (&t, pools));
 }
 END_TEST

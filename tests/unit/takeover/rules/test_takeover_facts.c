@@ -10,7 +10,7 @@ is_complete (struct tl_listing listing, struct tl_kernel_pools kernel)
 {
   begin (TL_GOAL_WATCH, TL_FENCE_COMMAND, secondary_of_two ());
   tl_takeover_imports (&t, &listing, kernel);
-  return t.imports.complete;
+  return t.host.imports.complete;
 }
 
 START_TEST (listing_must_be_current)
@@ -37,10 +37,10 @@ START_TEST (kernel_without_pools)
   const struct tl_kernel_pools kernel = {.read = true};
 
   ck_assert (is_complete (listing, kernel));
-  ck_assert_uint_eq (t.imports.n, 0);
+  ck_assert_uint_eq (t.host.imports.n, 0);
   listing.stamp = 0; /* the statistics never showed the pool */
   ck_assert (is_complete (listing, kernel));
-  ck_assert_uint_eq (t.imports.n, 1);
+  ck_assert_uint_eq (t.host.imports.n, 1);
 }
 END_TEST
 
@@ -148,7 +148,7 @@ START_TEST (log_has_left_the_pool)
           (struct tl_layout){9, cases[i].vdevs, cases[i].entries, 2, false};
       if (cases[i].left)
         because (SKIP, LOG_REMOVED);
-      t.named = cases[i].left;
+      t.task.named = cases[i].left;
       ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_SKIP);
     }
 }
@@ -162,7 +162,7 @@ START_TEST (log_was_replaced_by_a_local_disk)
   because (SKIP, LOG_REMOVED);
   t.peer.current = false;
   because (SKIP, LOG_IN_DOUBT);
-  t.power = TL_POWER_OFF;
+  t.task.power = TL_POWER_OFF;
   next_is (REGISTER);
 }
 END_TEST
@@ -172,7 +172,7 @@ START_TEST (no_power_off_for_an_unseen_pool)
   begin_with_log (TL_FENCE_COMMAND);
   pools[0].layout.txg = 0;
   because (SKIP, NO_DISKS);
-  t.named = true;
+  t.task.named = true;
   because (SKIP, NO_DISKS);
 }
 END_TEST
@@ -181,7 +181,7 @@ START_TEST (role_stays_with_unknown_pools)
 {
   begin (TL_GOAL_LEAVE, TL_FENCE_RESERVATION, primary_of_two);
   t.n_pools = 0;
-  t.listed = false;
+  t.host.listed = false;
   because (REFUSE, NOT_LISTED);
 }
 END_TEST
@@ -210,7 +210,7 @@ START_TEST (loss_needs_failed_reads)
   lost_is (NO);
   pools[0].suspended = true;
   lost_is (YES);
-  t.imports = (struct tl_imports){true, 1, {{GUID, false}}};
+  t.host.imports = (struct tl_imports){true, 1, {{GUID, false}}};
   lost_is (NO); /* the peer would leave the pool alone */
 }
 END_TEST
@@ -220,7 +220,7 @@ START_TEST (reset_needs_a_standby)
   for (unsigned fault = 0; fault < 7; fault++) {
     watch_pool (primary_of_two);
     pools[0].suspended = true;
-    t.lost_for = TL_LOST_FOR;
+    t.derived.lost_for = TL_LOST_FOR;
     because (RESET, DISKS_LOST);
     t.peer.ready_for_crash = fault == 0   ? TL_NO
                              : fault == 1 ? TL_UNKNOWN
@@ -244,9 +244,9 @@ START_TEST (namesake_resets_nobody)
   watch_pool (secondary_of_two ());
   tl_takeover_place (&pools[0], (struct tl_pool_seen){.named = TL_NO}, true);
   tl_takeover_place (&pools[0], seen, true);
-  t.lost_for = TL_LOST_FOR;
+  t.derived.lost_for = TL_LOST_FOR;
   because (WAIT, UNIDENTIFIED);
-  t.lost_for = 0;
+  t.derived.lost_for = 0;
   set_keys (7, TL_HOLDER_PEER, false, true);
   because (WAIT, UNIDENTIFIED);
   seen.guid = ROOT_POOL;

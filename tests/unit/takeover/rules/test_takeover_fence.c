@@ -35,8 +35,8 @@ START_TEST (before_every_import)
   for (unsigned i = 0; i < 4; i++) {
     begin_fence ();
     pools[0].label = i == 1 ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
-    pools[0].claim = i == 2 ? t.node.view : 0;
-    t.power = i == 3 ? TL_POWER_OFF : TL_POWER_UNTOLD;
+    pools[0].memory.claim = i == 2 ? t.node.view : 0;
+    t.task.power = i == 3 ? TL_POWER_OFF : TL_POWER_UNTOLD;
     fences_without (0);
     ck_assert_uint_eq (used (), 7);
     ck_assert (ends (DONE));
@@ -138,19 +138,19 @@ START_TEST (awaits_the_abort)
   reads (TL_HOLDER_PEER, true, true);
   next_is (PREEMPT);
   ck_assert (disks_end (4, 0));
-  t.aborting = true;
+  t.host.aborting = true;
   because (SKIP, ABORTING);
 
   begin_fence ();
   set_keys (7, TL_HOLDER_SELF, true, false);
-  t.aborting = true;
+  t.host.aborting = true;
   because (SKIP, ABORTING);
-  t.aborting = false;
+  t.host.aborting = false;
   next_is (REGISTER);
 
   /* LIO holds the reads of the labels too. */
-  t.aborting = true;
-  pools[0].scanned = false;
+  t.host.aborting = true;
+  pools[0].progress.scanned = false;
   pools[0].n_leaves = 0;
   because (SKIP, ABORTING);
 }
@@ -205,7 +205,7 @@ END_TEST
 static bool
 suffices (unsigned silent)
 {
-  pools[0].stage = TL_FENCE_BEGINS;
+  pools[0].progress.stage = TL_FENCE_BEGINS;
   next_is (REGISTER);
   ck_assert (disks_end (silent, 0));
   last = tl_takeover_next (&t);
@@ -270,7 +270,7 @@ END_TEST
 START_TEST (dry_run_names_fence_and_import)
 {
   begin_fence ();
-  t.dry_run = true;
+  t.task.dry_run = true;
   does (REGISTER);
   next_is (IMPORT_FORCED);
 }

@@ -8,7 +8,7 @@ begin_serving (enum tl_goal goal)
 {
   begin (goal, TL_FENCE_RESERVATION, primary_of_two);
   pools[0].place = TL_POOL_HERE;
-  t.needs_agent = t.serving = true;
+  t.task.needs_agent = t.derived.serving = true;
   peer_reports ();
 }
 
@@ -22,17 +22,17 @@ START_TEST (move_needs_a_standby)
   because (REFUSE, PEER_NOT_READY);
   t.peer.age = TL_REPORT_VALID;
   because (REFUSE, PEER_NOT_READY);
-  t.forced = true;
+  t.task.forced = true;
   next_is (WITHDRAW);
-  t.forced = false;
+  t.task.forced = false;
   t.n_pools = 0; /* nothing is served that the move could lose */
   next_is (WITHDRAW);
   t.n_pools = 1;
-  t.needs_agent = false;
+  t.task.needs_agent = false;
   next_is (WITHDRAW);
-  t.held = true;
+  t.host.held = true;
   because (REFUSE, POOL_BUSY);
-  t.stopped = true;
+  t.host.stopped = true;
   because (REFUSE, STOPPED);
 }
 END_TEST
@@ -55,8 +55,8 @@ begin_failing (void)
 {
   begin_watching ();
   pools[0].place = TL_POOL_AWAY;
-  t.serving = false;
-  t.due = t.failed = t.failing = true;
+  t.derived.serving = false;
+  t.derived.due = t.memory.turn.unserved = t.derived.failing = true;
   lasts (TL_FAILED_FOR - TL_SECOND_MS);
   next_is (TAKE_OVER);
   lasts (TL_SECOND_MS);
@@ -67,12 +67,12 @@ START_TEST (failed_primary_hands_back)
 {
   for (unsigned fault = 0; fault < 6; fault++) {
     begin_failing ();
-    t.moved_in = t.node.view;
-    t.failing = fault != 0;
+    t.memory.turn.moved_in = t.node.view;
+    t.derived.failing = fault != 0;
     t.peer.report.failed = tl_fact_of (fault == 1);
     t.peer.age = fault == 2 ? TL_FAILED_FOR / 2 + 1 : 0;
     t.peer.report.imports.complete = fault != 3;
-    t.importing = fault == 4;
+    t.host.importing = fault == 4;
     t.peer.report.reach = fault == 5 ? TL_REACH_NONE : TL_REACH_ALL;
     lasts (TL_SECOND_MS);
     next_is (TAKE_OVER);
@@ -90,7 +90,7 @@ START_TEST (move_is_undone)
     t.peer.ready_for_move = partly ? TL_YES : TL_NO;
     lasts (TL_SECOND_MS);
     next_is (TAKE_OVER);
-    t.moved_in = t.node.view;
+    t.memory.turn.moved_in = t.node.view;
     lasts (TL_FAILED_FOR);
     because (MOVE, CANNOT_SERVE);
   }
@@ -100,9 +100,9 @@ END_TEST
 START_TEST (role_stays_during_an_abort)
 {
   begin_serving (TL_GOAL_MOVE);
-  t.aborting = t.forced = true;
+  t.host.aborting = t.task.forced = true;
   because (REFUSE, ABORTING);
-  t.goal = TL_GOAL_LEAVE;
+  t.task.goal = TL_GOAL_LEAVE;
   does (WITHDRAW);
   does (EXPORT);
   does (DETACH);
@@ -110,20 +110,20 @@ START_TEST (role_stays_during_an_abort)
   ck_assert (tl_takeover_keeps_disks (&t));
 
   begin_failing ();
-  t.aborting = true;
+  t.host.aborting = true;
   next_is (TAKE_OVER);
-  t.due = false;
+  t.derived.due = false;
   because (WAIT, ABORTING);
   /* The next attempt comes before T12. */
-  turn.unserved = true;
-  tl_takeover_note_failure (&t, &turn);
-  ck_assert (!t.failing);
-  t.aborting = false;
-  tl_takeover_note_failure (&t, &turn);
-  ck_assert (t.failing);
-  turn.waits = true;
-  tl_takeover_note_failure (&t, &turn);
-  ck_assert (!t.failing);
+  t.memory.turn.unserved = true;
+  tl_takeover_note_failure (&t);
+  ck_assert (!t.derived.failing);
+  t.host.aborting = false;
+  tl_takeover_note_failure (&t);
+  ck_assert (t.derived.failing);
+  t.memory.turn.waits = true;
+  tl_takeover_note_failure (&t);
+  ck_assert (!t.derived.failing);
 }
 END_TEST
 

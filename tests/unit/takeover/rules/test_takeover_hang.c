@@ -50,12 +50,12 @@ begin_hanging (enum tl_goal goal)
   peer_reports ();
   pools[0].place = TL_POOL_HERE;
   t.peer.reads_disks = TL_YES;
-  t.hang = (struct tl_hang){.moves = true,
-                            .timeout = 20 * SECOND,
-                            .pool_for = 20 * SECOND,
-                            .better_for = 6 * SECOND,
-                            .agent_for = 50 * SECOND,
-                            .uptime = 300 * SECOND};
+  t.derived.hang = (struct tl_hang){.moves = true,
+                                    .timeout = 20 * SECOND,
+                                    .pool_for = 20 * SECOND,
+                                    .better_for = 6 * SECOND,
+                                    .agent_for = 50 * SECOND,
+                                    .uptime = 300 * SECOND};
   next_is (RESET);
 }
 
@@ -66,8 +66,8 @@ START_TEST (needs_evidence)
     t.peer.reads_disks = fault == 0 ? TL_UNKNOWN : TL_YES;
     t.peer.inspection_age = fault == 1 ? 19 * SECOND : 0;
     t.node.peer_disk = fault == 2 ? TL_DISK_INCONSISTENT : TL_DISK_UPTODATE;
-    t.hang.better_for -= fault == 3;
-    t.aborting = fault == 4;
+    t.derived.hang.better_for -= fault == 3;
+    t.host.aborting = fault == 4;
     because (WAIT, HANG_STAYS);
   }
   begin_hanging (TL_GOAL_WATCH);
@@ -79,18 +79,18 @@ END_TEST
 START_TEST (nfs_gets_forty_seconds)
 {
   begin_hanging (TL_GOAL_WATCH);
-  t.hang.pool_for = 0;
-  t.hang.nfs_for = 40 * SECOND - 1;
+  t.derived.hang.pool_for = 0;
+  t.derived.hang.nfs_for = 40 * SECOND - 1;
   because (NOTHING, SERVES);
-  t.hang.nfs_for++;
-  t.hang.nfs_idle_for = 300 * SECOND - 1;
+  t.derived.hang.nfs_for++;
+  t.derived.hang.nfs_idle_for = 300 * SECOND - 1;
   because (WAIT, NFS_SILENT);
-  t.hang.nfs_idle_for++;
+  t.derived.hang.nfs_idle_for++;
   because (MOVE, NFS_HANGS);
-  t.hang.moves = false;
+  t.derived.hang.moves = false;
   t.fence = TL_FENCE_OFF;
   because (WAIT, HANG_WARNS);
-  t.due = true;
+  t.derived.due = true;
   next_is (TAKE_OVER);
 }
 END_TEST
@@ -99,10 +99,10 @@ START_TEST (sentinel_needs_a_successor)
 {
   for (unsigned fault = 0; fault < 4; fault++) {
     begin_hanging (TL_GOAL_SENTINEL);
-    t.hang.agent_for -= fault == 0;
-    t.hang.uptime -= fault == 1;
+    t.derived.hang.agent_for -= fault == 0;
+    t.derived.hang.uptime -= fault == 1;
     t.peer.report.failed = tl_fact_of (fault == 2);
-    t.peer.inspection_age = fault == 3 ? t.hang.agent_for : 0;
+    t.peer.inspection_age = fault == 3 ? t.derived.hang.agent_for : 0;
     next_is (NOTHING);
   }
   t.node = secondary_of_two ();
@@ -124,16 +124,16 @@ begin_with_rival (enum tl_goal goal)
   t.others = &other;
   t.n_others = 1;
   t.peer.report.heeds_resets = true;
-  t.reset = t.peer.report.seen = 7;
+  t.memory.reset = t.peer.report.seen = 7;
   next_is (RESET);
 }
 
 START_TEST (reset_is_announced)
 {
   begin_with_rival (TL_GOAL_WATCH);
-  t.reset++;
+  t.memory.reset++;
   next_is (ANNOUNCE_RESET);
-  t.reset = t.peer.report.seen = 0;
+  t.memory.reset = t.peer.report.seen = 0;
   next_is (ANNOUNCE_RESET);
 
   begin_with_rival (TL_GOAL_WATCH);
@@ -191,7 +191,7 @@ START_TEST (fenced_machine_needs_no_verdict)
 {
   begin_with_rival (TL_GOAL_WATCH);
   t.node = secondary_of_two ();
-  t.reset = 0;
+  t.memory.reset = 0;
   t.peer.ready_for_crash = TL_NO;
   pools[0].leaves[0].read = true;
   pools[0].leaves[0].keys.holder = TL_HOLDER_PEER;
@@ -213,16 +213,16 @@ END_TEST
 START_TEST (pool_of_one_volume_on_both)
 {
   begin_with_rival (TL_GOAL_WATCH);
-  t.n_others = t.reset = 0;
+  t.n_others = t.memory.reset = 0;
   t.peer.takes_over = true;
   for (unsigned i = 0; i < pools[0].n_leaves; i++) {
     pools[0].leaves[i].read = true;
     pools[0].leaves[i].keys.holder = TL_HOLDER_PEER;
   }
   because (ANNOUNCE_RESET, FENCED);
-  t.serving = true;
+  t.derived.serving = true;
   because (WITHDRAW, FENCED);
-  t.serving = false;
+  t.derived.serving = false;
   t.peer.age = 60 * SECOND; /* this machine was paused */
   because (RESET, FENCED);
   t.n_others = 1;
@@ -232,21 +232,21 @@ START_TEST (pool_of_one_volume_on_both)
   because (WAIT, PEER_MAY_RESET);
   t.peer.age = 0;
   because (ANNOUNCE_RESET, FENCED);
-  t.reset = t.peer.report.seen;
+  t.memory.reset = t.peer.report.seen;
   because (RESET, FENCED);
   other.role = TL_PRIMARY;
   t.n_others = 1;
   because (WAIT, PEER_MAY_RESET);
   t.n_others = 0;
-  t.peer.report.reset = t.reset - 1;
+  t.peer.report.reset = t.memory.reset - 1;
   because (ANNOUNCE_RESET, FENCED);
-  t.peer.report.reset = t.reset + 1;
+  t.peer.report.reset = t.memory.reset + 1;
   because (WAIT, PEER_MAY_RESET);
 
   t.node = secondary_of_two ();
-  t.peer.report.reset = t.reset - 1;
+  t.peer.report.reset = t.memory.reset - 1;
   because (WAIT, PEER_MAY_RESET);
-  t.peer.report.reset = t.reset = 0;
+  t.peer.report.reset = t.memory.reset = 0;
   because (RESET, FENCED);
 }
 END_TEST

@@ -12,8 +12,8 @@ watch (struct tl_node_facts node, enum tl_pool_place place)
 
   begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, node);
   pools[0].place = place;
-  t.serving = place == TL_POOL_HERE;
-  t.may_announce = true;
+  t.derived.serving = place == TL_POOL_HERE;
+  t.derived.may_announce = true;
   set_keys (7, here ? TL_HOLDER_SELF : TL_HOLDER_PEER, here, !here);
   if (!node.connected)
     return;
@@ -53,7 +53,7 @@ START_TEST (registers_for_the_arbiter)
 {
   for (int i = 0; i < 4; i++) {
     watch (i == 0 ? secondary_alone () : secondary_of_two (), TL_POOL_AWAY);
-    t.silence = i == 3 ? 5 : 0;
+    t.host.silence = i == 3 ? 5 : 0;
     t.node.arbiter_fails = i == 1;
     if (i == 2)
       t.node.peer_role = TL_SECONDARY;
@@ -62,10 +62,10 @@ START_TEST (registers_for_the_arbiter)
     next_is (GIVE_BACK);
     ck_assert_uint_eq (used (), 1);
     ck_assert_int_eq (report ().needs_key, TL_YES);
-    t.on_trial = true;
+    t.derived.on_trial = true;
     ck_assert_uint_eq (used (), 0);
-    t.on_trial = false;
-    t.busy = true;
+    t.derived.on_trial = false;
+    t.host.busy = true;
     ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_GIVE_BACK);
   }
 }
@@ -79,9 +79,9 @@ START_TEST (registers_before_the_swap)
   next_is (GIVE_BACK);
 
   watch (marked (empty_alone (), TL_MARK_DRAINED), TL_POOL_AWAY);
-  t.unrenewed_for = 3 * TL_SECOND_MS;
+  t.derived.unrenewed_for = 3 * TL_SECOND_MS;
   next_is (WAIT);
-  t.unrenewed_for = 6 * TL_SECOND_MS;
+  t.derived.unrenewed_for = 6 * TL_SECOND_MS;
   next_is (GIVE_BACK);
 }
 END_TEST
@@ -100,7 +100,7 @@ END_TEST
 START_TEST (registers_first_after_a_handover)
 {
   watch (primary_of_two, TL_POOL_AWAY);
-  t.due = true;
+  t.derived.due = true;
   next_is (GIVE_BACK);
   set_keys (7, TL_HOLDER_PEER, true, true);
   next_is (TAKE_OVER);
@@ -129,9 +129,9 @@ START_TEST (evicts_a_key_without_a_use)
   leaves[0][2].read = false;
   next_is (EVICT);
   ck_assert_uint_eq (used (), 2);
-  t.on_trial = true;
+  t.derived.on_trial = true;
   next_is (NOTHING);
-  t.on_trial = false;
+  t.derived.on_trial = false;
   t.peer.report.needs_key = TL_YES;
   next_is (NOTHING);
   t.peer.report.needs_key = TL_UNKNOWN; /* an earlier release */
@@ -139,9 +139,9 @@ START_TEST (evicts_a_key_without_a_use)
 
   t.node = primary_alone ();
   next_is (EVICT);
-  t.evicted = true;
+  t.derived.evicted = true;
   next_is (NOTHING);
-  t.evicted = false;
+  t.derived.evicted = false;
   t.node.arbiter_fails = true;
   next_is (NOTHING);
   t.node = primary_alone ();
@@ -203,7 +203,7 @@ START_TEST (holds_only_when_admitted)
 {
   has_new_disks ();
   next_is (ANNOUNCE);
-  t.announced = ID;
+  t.memory.announced = ID;
   ck_assert_int_eq (report ().registering, TL_YES);
   next_is (NOTHING);
   t.peer.report.admits = ID + 1;
@@ -215,9 +215,9 @@ START_TEST (holds_only_when_admitted)
   last.step = TL_STEP_RESERVE;
   ck_assert_uint_eq (used (), 2);
 
-  t.announced = 0;
+  t.memory.announced = 0;
   ck_assert_int_eq (report ().registering, TL_NO);
-  t.registering = true;
+  t.derived.registering = true;
   ck_assert_int_eq (report ().registering, TL_YES);
 }
 END_TEST
@@ -226,12 +226,12 @@ START_TEST (announces_only_in_a_healthy_pair)
 {
   for (int i = 0; i < 7; i++) {
     has_new_disks ();
-    t.may_announce = i != 0;
+    t.derived.may_announce = i != 0;
     t.peer.current = i != 1;
     t.peer.report.view += i == 2;
     t.peer.report.needs_key = i == 3 ? TL_UNKNOWN : TL_NO;
     pools[0].identified = i != 4;
-    t.busy = i == 5;
+    t.host.busy = i == 5;
     leaves[0][1].keys.stranger = leaves[0][2].keys.stranger = i == 6;
     ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_ANNOUNCE);
   }
@@ -244,13 +244,13 @@ START_TEST (admits_without_a_pool)
   set_keys (7, TL_HOLDER_NONE, false, false);
   t.peer.report.announced = ID;
   next_is (ADMIT);
-  t.importing = true;
+  t.host.importing = true;
   next_is (NOTHING);
-  t.importing = false;
+  t.host.importing = false;
   pools[0].place = TL_POOL_HERE;
   ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_ADMIT);
   pools[0].place = TL_POOL_AWAY;
-  t.admits = ID;
+  t.memory.admits = ID;
   next_is (NOTHING);
 }
 END_TEST
@@ -260,8 +260,8 @@ START_TEST (admission_needs_evidence)
   for (int evidence = 0; evidence < 3; evidence++) {
     begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_alone ());
     reaches_the_pool ();
-    t.admitted = true;
-    t.power = evidence == 1 ? TL_POWER_OFF : TL_POWER_UNTOLD;
+    t.memory.admitted = true;
+    t.task.power = evidence == 1 ? TL_POWER_OFF : TL_POWER_UNTOLD;
     pools[0].label = evidence == 2 ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
     pools[0].log.txg = pools[0].layout.txg;
     set_keys (7, TL_HOLDER_SELF, true, false);
@@ -290,7 +290,7 @@ END_TEST
 static bool
 may_release (void)
 {
-  pools[0].peer_lacked_in = tl_takeover_peer_lacked_in (&t, &pools[0]);
+  pools[0].memory.peer_lacked_in = tl_takeover_peer_lacked_in (&t, &pools[0]);
   return tl_takeover_fences_nobody (&t, &pools[0], &leaves[0][0]);
 }
 
@@ -314,7 +314,7 @@ START_TEST (keeps_disks_for_a_takeover)
 {
   watch (primary_of_two, TL_POOL_HERE);
   ck_assert (tl_takeover_keeps_disks (&t));
-  t.goal = TL_GOAL_LEAVE;
+  t.task.goal = TL_GOAL_LEAVE;
   ck_assert (!tl_takeover_keeps_disks (&t));
   t.progress.given = true;
   ck_assert (tl_takeover_keeps_disks (&t));
@@ -326,7 +326,7 @@ START_TEST (keeps_disks_for_a_takeover)
 
   watch (secondary_of_two (), TL_POOL_AWAY);
   peer_reports ();
-  t.goal = TL_GOAL_LEAVE;
+  t.task.goal = TL_GOAL_LEAVE;
   ck_assert (tl_takeover_keeps_disks (&t));
   t.peer.age = TL_REPORT_VALID;
   ck_assert (!tl_takeover_keeps_disks (&t));

@@ -5,7 +5,7 @@ static void
 begin_lost (enum tl_goal goal, enum tl_fence fence)
 {
   begin (goal, fence, empty_alone ());
-  t.node.connected = t.node.may_accept_loss = t.accepts_loss = true;
+  t.node.connected = t.node.may_accept_loss = t.task.accepts_loss = true;
   t.node.peer_disk = TL_DISK_EMPTY;
   peer_reports ();
 }
@@ -36,7 +36,7 @@ START_TEST (whole_recovery)
   does (PREEMPT);
   set_keys (7, TL_HOLDER_SELF, true, false);
   does (READ_KEYS);
-  t.device = true;
+  t.host.device = true;
   does (DETACH);
   because (IMPORT_FORCED, LOG_LOST);
   ends (DONE);
@@ -62,7 +62,7 @@ START_TEST (never_serves_with_a_missing_log)
   ends (FAILED);
   does (ATTACH);
   because (NOTHING, SERVES);
-  ck_assert (!pools[0].usable);
+  ck_assert (!pools[0].progress.usable);
 }
 END_TEST
 
@@ -81,7 +81,7 @@ END_TEST
 START_TEST (m_only_for_pools_of_the_mark)
 {
   begin_lost (TL_GOAL_FAILOVER, TL_FENCE_COMMAND);
-  t.power = TL_POWER_OFF;
+  t.task.power = TL_POWER_OFF;
   pools[0].guid++;
   is_promoted ();
   does (READ_LOG);
@@ -97,7 +97,7 @@ START_TEST (import_fails_or_is_pretended)
   for (unsigned dry = 0; dry < 2; dry++) {
     begin_lost (TL_GOAL_FOLLOW, TL_FENCE_COMMAND);
     is_promoted ();
-    t.dry_run = dry;
+    t.task.dry_run = dry;
     t.node.handed_over = true;
     pools[0].label = TL_LABEL_EXPORTED;
     does (READ_LOG);
@@ -113,7 +113,7 @@ START_TEST (needs_consent)
 {
   begin_lost (TL_GOAL_WATCH, TL_FENCE_RESERVATION);
   because (TAKE_OVER, ACCEPTS_LOSS);
-  t.accepts_loss = false;
+  t.task.accepts_loss = false;
   because (WAIT, NO_PRIMARY);
   ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
                     TL_BECAUSE_LOG_LOST);
@@ -125,7 +125,7 @@ START_TEST (needs_consent)
   because (TAKE_OVER, ACCEPTS_LOSS);
   t.peer.age = TL_REPORT_VALID;
   because (WAIT, NO_PRIMARY);
-  t.goal = TL_GOAL_FAILOVER;
+  t.task.goal = TL_GOAL_FAILOVER;
   does (SCAN);
   does (READ_KEYS);
   next_is (PROMOTE);
@@ -140,11 +140,11 @@ END_TEST
 START_TEST (watcher_takes_its_turn)
 {
   begin_lost (TL_GOAL_WATCH, TL_FENCE_RESERVATION);
-  t.failed = true;
+  t.memory.turn.unserved = true;
   because (WAIT, NO_PRIMARY);
-  t.due = true;
+  t.derived.due = true;
   next_is (TAKE_OVER);
-  t.busy = true;
+  t.host.busy = true;
   because (WAIT, BUSY);
   t.node.may_accept_loss = false;
   because (WAIT, BETTER_COPY);
@@ -162,10 +162,10 @@ START_TEST (absent_peer_may_have_the_writes)
   begin_lost (TL_GOAL_WATCH, TL_FENCE_RESERVATION);
   t.node = empty_alone ();
   because (WAIT, NO_PRIMARY);
-  t.goal = TL_GOAL_FAILOVER;
-  t.forced = true;
+  t.task.goal = TL_GOAL_FAILOVER;
+  t.task.forced = true;
   because (REFUSE, LACKS_WRITES);
-  t.power = TL_POWER_OFF;
+  t.task.power = TL_POWER_OFF;
   does (SCAN);
   does (READ_KEYS);
   next_is (ACCEPT_LOSS_FENCED);
@@ -195,7 +195,7 @@ START_TEST (imported_pool_has_the_writes)
   t.peer.current = false;
   because (WAIT, PEER_UNREPORTED);
   pools[1].place = TL_POOL_HERE;
-  t.goal = TL_GOAL_FAILOVER;
+  t.task.goal = TL_GOAL_FAILOVER;
   because (REFUSE, POOL_LIVES);
 }
 END_TEST
@@ -230,7 +230,7 @@ START_TEST (peer_has_more)
   begin_lost (TL_GOAL_FAILOVER, TL_FENCE_COMMAND);
   t.node.may_accept_loss = false;
   because (WAIT, BETTER_COPY);
-  t.forced = true;
+  t.task.forced = true;
   next_is (SCAN);
   t.node.peer_disk = TL_DISK_RESTORED;
   because (WAIT, BETTER_COPY);
@@ -243,7 +243,7 @@ START_TEST (peer_has_more)
   because (REFUSE, PEER_IS_EARLIER);
   t.node = secondary_of_two ();
   because (NOTHING, PEER_SERVES);
-  t.power = TL_POWER_OFF;
+  t.task.power = TL_POWER_OFF;
   next_is (PROBE);
 }
 END_TEST
@@ -251,7 +251,7 @@ END_TEST
 START_TEST (unread_spool_is_no_loss)
 {
   begin_lost (TL_GOAL_FAILOVER, TL_FENCE_COMMAND);
-  t.forced = t.node.peer_reads_spool = true;
+  t.task.forced = t.node.peer_reads_spool = true;
   because (WAIT, READS_SPOOL);
   t.node.peer_reads_spool = false;
   t.node.reads_spool = true;
@@ -259,7 +259,7 @@ START_TEST (unread_spool_is_no_loss)
   ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
                     TL_BECAUSE_LACKS_WRITES);
   t.node.connected = false;
-  t.power = TL_POWER_OFF;
+  t.task.power = TL_POWER_OFF;
   because (WAIT, READS_SPOOL);
 }
 END_TEST

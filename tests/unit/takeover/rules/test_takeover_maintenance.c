@@ -8,15 +8,15 @@
 static void
 order (uint64_t time)
 {
-  t.maintenance.now = now;
-  tl_maintenance_command (&t.maintenance, time, TODAY, 1);
+  t.memory.maintenance.now = now;
+  tl_maintenance_command (&t.memory.maintenance, time, TODAY, 1);
 }
 
 static void
 passes (uint64_t time)
 {
   for (uint64_t end = now + time; now < end; lasts (SECOND))
-    t.maintenance.now = now + SECOND;
+    t.memory.maintenance.now = now + SECOND;
 }
 
 static void
@@ -34,7 +34,7 @@ START_TEST (moves_wait_and_begin_anew)
     seen.nfs.state = link ? TL_SERVICE_UP : TL_SERVICE_DOWN;
     passes (599 * SECOND);
     because (WAIT, MAINTENANCE);
-    ck_assert_int_eq (t.served.state, TL_CLIENTS_NOT_SERVED);
+    ck_assert_int_eq (t.derived.served.state, TL_CLIENTS_NOT_SERVED);
     passes (link ? TL_LINK_WAIT - SECOND : GRACE);
     next_is (WAIT);
     passes (SECOND);
@@ -60,13 +60,13 @@ START_TEST (failed_move_returns)
 {
   begin_maintenance ();
   pools[0].place = TL_POOL_AWAY;
-  t.serving = false;
-  t.failed = t.failing = true;
+  t.derived.serving = false;
+  t.memory.turn.unserved = t.derived.failing = true;
   passes (60 * SECOND);
   next_is (NOTHING);
-  t.due = true;
+  t.derived.due = true;
   next_is (TAKE_OVER);
-  t.moved_in = t.node.view;
+  t.memory.turn.moved_in = t.node.view;
   passes (TL_FAILED_FOR);
   because (MOVE, CANNOT_SERVE);
 }
@@ -77,20 +77,20 @@ enum { DISKS, POOL, NFS, MOVE, AGENT, FAULTS };
 static void
 afflict (unsigned fault)
 {
-  t.goal = fault == AGENT ? TL_GOAL_SENTINEL : TL_GOAL_WATCH;
+  t.task.goal = fault == AGENT ? TL_GOAL_SENTINEL : TL_GOAL_WATCH;
   pools[0].suspended = fault == DISKS;
-  t.lost_for = fault == DISKS ? TL_LOST_FOR : 0;
+  t.derived.lost_for = fault == DISKS ? TL_LOST_FOR : 0;
   t.peer.reads_disks = TL_YES;
-  t.hang = (struct tl_hang){.moves = true,
-                            .timeout = 40 * SECOND,
-                            .pool_for = fault == POOL ? 40 * SECOND : 0,
-                            .nfs_for = fault >= NFS ? 600 * SECOND : 0,
-                            .nfs_idle_for = 600 * SECOND,
-                            .leaving = fault == MOVE,
-                            .leaving_for = TL_MOVE_HANGS,
-                            .better_for = 6 * SECOND,
-                            .agent_for = 60 * SECOND,
-                            .uptime = 300 * SECOND};
+  t.derived.hang = (struct tl_hang){.moves = true,
+                                    .timeout = 40 * SECOND,
+                                    .pool_for = fault == POOL ? 40 * SECOND : 0,
+                                    .nfs_for = fault >= NFS ? 600 * SECOND : 0,
+                                    .nfs_idle_for = 600 * SECOND,
+                                    .leaving = fault == MOVE,
+                                    .leaving_for = TL_MOVE_HANGS,
+                                    .better_for = 6 * SECOND,
+                                    .agent_for = 60 * SECOND,
+                                    .uptime = 300 * SECOND};
 }
 
 /* The sentinel keeps feeding the watchdog. */
@@ -100,15 +100,15 @@ START_TEST (resets_wait_for_the_grace)
     begin_maintenance ();
     afflict (fault);
     order (0);
-    t.maintenance.now += GRACE - 1;
+    t.memory.maintenance.now += GRACE - 1;
     if (fault == AGENT)
       next_is (NOTHING);
     else
       because (WAIT, MAINTENANCE);
-    t.maintenance.now++;
+    t.memory.maintenance.now++;
     ck_assert_int_eq (tl_takeover_next (&t).step,
                       fault == NFS ? TL_STEP_MOVE : TL_STEP_RESET);
-    now = t.maintenance.now;
+    now = t.memory.maintenance.now;
     order (0); /* it ends nothing, and has no grace */
     ck_assert_int_gt (tl_takeover_next (&t).step, TL_STEP_WAIT);
     add_volume (secondary_of_two ());
@@ -117,7 +117,7 @@ START_TEST (resets_wait_for_the_grace)
   }
   begin_maintenance ();
   afflict (NFS);
-  t.hang.nfs_idle_for = 0;
+  t.derived.hang.nfs_idle_for = 0;
   because (WAIT, MAINTENANCE); /* and no promise of a move */
 }
 END_TEST

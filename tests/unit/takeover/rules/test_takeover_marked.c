@@ -21,11 +21,11 @@ START_TEST (pool_stays_marked)
   begin (TL_GOAL_WATCH, TL_FENCE_COMMAND,
          marked (primary_alone (), TL_MARK_DRAINED));
   t.n_pools = 2;
-  pools[1].marked = true;
+  pools[1].memory.marked = true;
   tl_takeover_note_mark (&t);
   t.node = primary_of_two;
   tl_takeover_note_mark (&t);
-  ck_assert (pools[0].marked && !pools[1].marked);
+  ck_assert (pools[0].memory.marked && !pools[1].memory.marked);
 }
 END_TEST
 
@@ -35,7 +35,7 @@ START_TEST (disks_tell_of_the_log)
   struct tl_label_entry entries[] = {{9, 0, 5}, {9, 1, 0}};
 
   begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_alone ());
-  pools[0].marked = true;
+  pools[0].memory.marked = true;
   reaches_the_pool ();
   next_is (REGISTER);
   pools[0].log = (struct tl_label_entry){3, 1, 6};
@@ -62,7 +62,7 @@ START_TEST (old_label_proves_no_export)
   pools[0].log.txg = pools[0].layout.txg;
   reaches_the_pool ();
   next_is (REGISTER);
-  pools[0].marked = true;
+  pools[0].memory.marked = true;
   because (SKIP, TOO_FEW_DISKS);
 }
 END_TEST
@@ -70,7 +70,7 @@ END_TEST
 /* One half of a mirror says "exported" in transaction group 9. */
 START_TEST (export_that_nobody_imported)
 {
-  uint64_t *own = &pools[0].imported_txg;
+  uint64_t *own = &pools[0].memory.imported_txg;
   uint64_t *theirs = &t.peer.report.pools[0].imported_txg;
 
   begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_of_two);
@@ -78,7 +78,7 @@ START_TEST (export_that_nobody_imported)
   pools[0].n_leaves = 2;
   leaves[0][1].found = false;
   pools[0].label = TL_LABEL_EXPORTED;
-  pools[0].marked = true;
+  pools[0].memory.marked = true;
   reaches_the_pool ();
   pools[0].layout.txg = 9;
   for (*own = 0; *own <= 10; ++*own) {
@@ -92,7 +92,8 @@ START_TEST (export_that_nobody_imported)
   pools[0].log.txg = 10;
   because (SKIP, TOO_FEW_DISKS);
   pools[0].log.txg = 3;
-  pools[0].marked = false; /* the log went offline, and the drain failed */
+  pools[0].memory.marked =
+      false; /* the log went offline, and the drain failed */
   next_is (REGISTER);
   t.peer.report.n_pools = 0;
   because (SKIP, TOO_FEW_DISKS);
@@ -115,12 +116,12 @@ START_TEST (imports_are_recorded)
   records (0); /* a lost record may have been newer */
   t.peer.report.imports = (struct tl_imports){true, 1, {{GUID, true}}};
   records (5);
-  pools[0].imported_txg = 7;
+  pools[0].memory.imported_txg = 7;
   records (7);
   pools[0].place = TL_POOL_HERE;
   pools[0].identified = true;
   records (9);
-  t.busy = true;
+  t.host.busy = true;
   records (7);
 }
 END_TEST
@@ -131,19 +132,19 @@ START_TEST (peer_may_be_booting)
 
   begin (TL_GOAL_WATCH, TL_FENCE_COMMAND,
          marked (primary_alone (), TL_MARK_DRAINED));
-  t.due = true;
-  t.started_at = TL_BOOT_TAKES - 1;
-  t.running_for = TL_BOOT_WAIT - 1;
-  pools[0].claim = t.node.view;
+  t.derived.due = true;
+  t.memory.started_at = TL_BOOT_TAKES - 1;
+  t.derived.running_for = TL_BOOT_WAIT - 1;
+  pools[0].memory.claim = t.node.view;
   because (WAIT, PEER_BOOTS);
   t.node.mark.kind = TL_MARK_NONE;
   because (WAIT, PEER_BOOTS);
   booted = t;
   for (unsigned change = 0; change < 7; change++, t = booted) {
-    t.running_for += change == 0;
-    t.started_at += change == 1;
+    t.derived.running_for += change == 0;
+    t.memory.started_at += change == 1;
     t.peer.report.view = change == 2;
-    t.serving = change == 3;
+    t.derived.serving = change == 3;
     t.node.handed_over = change == 4;
     pools[0].label = change == 5 ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
     t.fence = change == 6 ? TL_FENCE_RESERVATION : TL_FENCE_COMMAND;
@@ -164,9 +165,9 @@ START_TEST (key_of_an_earlier_boot)
     next_is (GIVE_BACK);
     set_keys (4, TL_HOLDER_NONE, false, false);
     ck_assert_uint_eq (used (), 3);
-    t.on_trial = true;
+    t.derived.on_trial = true;
     because (WAIT, NO_PRIMARY);
-    t.on_trial = false;
+    t.derived.on_trial = false;
     t.node = secondary_of_two ();
     because (NOTHING, PEER_SERVES);
     t.node = primary_alone ();
@@ -203,8 +204,8 @@ START_TEST (disks_lost)
   begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION,
          marked (primary_alone (), TL_MARK_DRAINED));
   pools[0].place = TL_POOL_HERE;
-  pools[0].suspended = t.serving = true;
-  t.lost_for = TL_LOST_FOR;
+  pools[0].suspended = t.derived.serving = true;
+  t.derived.lost_for = TL_LOST_FOR;
   because (WITHDRAW, POOL_SUSPENDED);
   t.node.connected = true;
   t.node.peer_disk = TL_DISK_INCONSISTENT;
@@ -232,11 +233,11 @@ START_TEST (successor_waits)
   begin (TL_GOAL_FAILOVER, TL_FENCE_RESERVATION,
          marked (empty_alone (), TL_MARK_DRAINED));
   t.node.view = 0;
-  t.accepts_loss = true;
+  t.task.accepts_loss = true;
   ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
                     TL_BECAUSE_SUCCEEDS);
   because (WAIT, SUCCEEDS);
-  t.power = TL_POWER_OFF;
+  t.task.power = TL_POWER_OFF;
   does (SCAN);
   does (READ_KEYS);
   next_is (PROMOTE_FENCED);

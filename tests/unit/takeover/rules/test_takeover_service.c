@@ -8,8 +8,8 @@
 #define state_is(word, parts)                                                  \
   do {                                                                         \
     lasts (SECOND);                                                            \
-    ck_assert_str_eq (tl_clients_word (t.served.state), word);                 \
-    ck_assert_uint_eq (t.served.missing, parts);                               \
+    ck_assert_str_eq (tl_clients_word (t.derived.served.state), word);         \
+    ck_assert_uint_eq (t.derived.served.missing, parts);                       \
   } while (0)
 
 #define PART(name) (1u << TL_PART_##name)
@@ -29,7 +29,7 @@ START_TEST (states)
   state_is ("in-part", PART (LINK));
   seen.links.dead = 2;
   state_is ("not-served", PART (LINK));
-  ck_assert_uint_eq (now - t.served.since, 2 * SECOND);
+  ck_assert_uint_eq (now - t.derived.served.since, 2 * SECOND);
   seen.links.dead = 0;
   seen.links.watched = TL_NO;
   state_is ("in-part", PART (LINK));
@@ -44,10 +44,10 @@ START_TEST (states)
   begin_watching ();
   seen.nfs.state = TL_SERVICE_STOPPED;
   state_is ("stopped", PART (NFS));
-  t.failed = turn.share_failed = true;
+  t.memory.turn.unserved = t.memory.turn.share_failed = true;
   state_is ("stopped", PART (NFS) | PART (SHARE));
-  t.failed = false;
-  t.disturbed = true;
+  t.memory.turn.unserved = false;
+  t.host.disturbed = true;
   state_is ("changing", PART (NFS));
   lasts (120 * SECOND);
   state_is ("not-served", PART (NFS));
@@ -83,7 +83,7 @@ START_TEST (only_an_outage_moves)
   because (MOVE, SERVICE_FAILS);
 
   begin_watching ();
-  t.due = turn.start_failed = true;
+  t.derived.due = t.memory.turn.start_failed = true;
   seen.nfs.state = TL_SERVICE_STOPPED;
   lasts (TL_LOST_FOR);
   because (MOVE, SERVICE_FAILS);
@@ -102,7 +102,7 @@ START_TEST (needs_a_ready_peer)
     t.peer.inspection_age = fault == 1 ? TL_LOST_FOR : 0;
     t.peer.current = fault != 2;
     t.peer.report.reach = fault == 3 ? TL_REACH_NONE : TL_REACH_ALL;
-    t.importing = fault == 4;
+    t.host.importing = fault == 4;
     pools[0].suspended = fault == 5;
     t.peer.report.stops = fault == 6;
     if (fault == 7)
@@ -135,22 +135,22 @@ START_TEST (missing_export_moves_nothing)
   begin_watching ();
   seen.nfs.state = TL_SERVICE_DEGRADED;
   lasts (SECOND);
-  ck_assert_int_eq (t.served.state, TL_CLIENTS_SERVED);
+  ck_assert_int_eq (t.derived.served.state, TL_CLIENTS_SERVED);
   seen.nfs.partial = true;
   lasts (2 * TL_LOST_FOR);
-  ck_assert_int_eq (t.served.state, TL_CLIENTS_IN_PART);
-  ck_assert_uint_eq (t.served.missing, 1u << TL_PART_EXPORT);
-  ck_assert_uint_eq (t.served.faults, 0);
+  ck_assert_int_eq (t.derived.served.state, TL_CLIENTS_IN_PART);
+  ck_assert_uint_eq (t.derived.served.missing, 1u << TL_PART_EXPORT);
+  ck_assert_uint_eq (t.derived.served.faults, 0);
 }
 END_TEST
 
 static void
 move_and_return (enum tl_reason reason)
 {
-  tl_served_note_move (&turn, reason);
-  turn.primary = false;
+  tl_served_note_move (&t.memory.turn, reason);
+  t.memory.turn.primary = false;
   lasts (SECOND);
-  turn.primary = true;
+  t.memory.turn.primary = true;
 }
 
 START_TEST (moves_once)
@@ -158,10 +158,10 @@ START_TEST (moves_once)
   struct tl_agent_report report;
 
   begin_watching ();
-  tl_served_note_move (&turn, TL_BECAUSE_SERVICE_FAILS);
+  tl_served_note_move (&t.memory.turn, TL_BECAUSE_SERVICE_FAILS);
   lasts (SECOND);
   move_and_return (TL_BECAUSE_LINK_DOWN);
-  ck_assert (!t.gave_up);
+  ck_assert (!t.memory.turn.gave_up);
   move_and_return (TL_BECAUSE_SERVICE_FAILS);
   lasts (TL_SOUND_FOR);
   seen.nfs.state = TL_SERVICE_DOWN;
@@ -188,20 +188,20 @@ START_TEST (moves_once)
   lasts (TL_LINK_WAIT);
   because (MOVE, LINK_DOWN);
   move_and_return (TL_BECAUSE_NFS_HANGS);
-  ck_assert (t.gave_up);
+  ck_assert (t.memory.turn.gave_up);
 }
 END_TEST
 
 START_TEST (does_not_move_back)
 {
   begin_watching ();
-  t.peer.report.gave_up = t.failed = t.failing = true;
-  t.moved_in = t.node.view;
+  t.peer.report.gave_up = t.memory.turn.unserved = t.derived.failing = true;
+  t.memory.turn.moved_in = t.node.view;
   seen.nfs.state = TL_SERVICE_DOWN;
   lasts (TL_LOST_FOR);
   because (WAIT, MOVED_ONCE);
   pools[0].place = TL_POOL_AWAY;
-  t.serving = false;
+  t.derived.serving = false;
   lasts (TL_FAILED_FOR);
   because (MOVE, CANNOT_SERVE);
 }
@@ -276,18 +276,18 @@ START_TEST (reset_must_serve_somebody)
 {
   begin_watching ();
   pools[0].suspended = t.peer.partial = true;
-  t.lost_for = TL_LOST_FOR;
+  t.derived.lost_for = TL_LOST_FOR;
   lasts (SECOND);
   because (WAIT, PEER_CANNOT_HELP);
   t.peer.serves_some = TL_YES;
   because (RESET, DISKS_LOST);
-  t.stopped = true;
+  t.host.stopped = true;
   because (WAIT, STOPPED);
-  t.leaving = true;
+  t.host.leaving = true;
   because (RESET, DISKS_LOST);
 
   begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_of_two);
-  t.stopped = true;
+  t.host.stopped = true;
   because (WAIT, STOPPED);
 }
 END_TEST
@@ -310,7 +310,7 @@ static void
 move_fails (bool withdrew, uint64_t pause)
 {
   because (MOVE, LINK_DOWN);
-  tl_served_note_moved (&t.way, withdrew, true, now);
+  tl_served_note_moved (&t.memory.way, withdrew, true, now);
   lasts ((pause - 1) * SECOND);
   because (WAIT, POOL_BUSY);
   lasts (SECOND);
@@ -320,7 +320,7 @@ move_fails (bool withdrew, uint64_t pause)
 START_TEST (failed_move_is_repeated)
 {
   begin_watching ();
-  t.hang.moves = true;
+  t.derived.hang.moves = true;
   seen.links.dead = 1;
   lasts (TL_LINK_WAIT);
   for (uint64_t pause = 5; pause <= 320; pause *= 2)
@@ -334,13 +334,13 @@ START_TEST (busy_pool_reboots)
 {
   for (unsigned obstacle = 0; obstacle < 4; obstacle++) {
     begin_watching ();
-    t.hang.moves = obstacle != 1;
-    t.since_reset = obstacle == 2 ? 0 : UINT64_MAX;
+    t.derived.hang.moves = obstacle != 1;
+    t.derived.since_reset = obstacle == 2 ? 0 : UINT64_MAX;
     t.peer.ready_for_crash = obstacle == 3 ? TL_NO : TL_YES;
     seen.links.dead = 2;
     lasts (TL_LINK_WAIT);
     move_fails (false, 5);
-    tl_served_note_moved (&t.way, false, true, now);
+    tl_served_note_moved (&t.memory.way, false, true, now);
     if (obstacle)
       because (WAIT, POOL_BUSY);
     else
@@ -354,12 +354,12 @@ START_TEST (holder_saves_the_moves)
 {
   for (unsigned gone = 0; gone < 2; gone++) {
     begin_watching ();
-    t.hang.moves = true;
+    t.derived.hang.moves = true;
     seen.links.dead = 2;
     for (unsigned i = 0; i < 12; i++) {
       ck_assert_int_eq (tl_served_seeks_holder (&t), i >= 2);
       if (i >= 2)
-        tl_served_note_holder (&t.way, !gone || i != 9, now);
+        tl_served_note_holder (&t.memory.way, !gone || i != 9, now);
       lasts (5 * SECOND);
     }
     if (!gone) {
@@ -367,7 +367,7 @@ START_TEST (holder_saves_the_moves)
       continue;
     }
     because (WAIT, POOL_BUSY);
-    tl_served_note_holder (&t.way, false, now);
+    tl_served_note_holder (&t.memory.way, false, now);
     because (MOVE, LINK_DOWN);
   }
 }

@@ -10,14 +10,14 @@ watch (struct tl_node_facts node, enum tl_pool_place place)
 {
   begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, node);
   pools[0].place = place;
-  t.serving = place == TL_POOL_HERE;
+  t.derived.serving = place == TL_POOL_HERE;
   set_keys (7, TL_HOLDER_NONE, false, false);
 }
 
 START_TEST (takes_over_as_primary)
 {
   watch (secondary_of_two (), TL_POOL_AWAY);
-  t.due = true;
+  t.derived.due = true;
   because (NOTHING, PEER_SERVES);
   t.node = secondary_alone ();
   because (WAIT, NO_PRIMARY);
@@ -29,14 +29,14 @@ START_TEST (takes_over_as_primary)
   next_is (TAKE_OVER);
   ck_assert (ends (DONE));
   ck_assert (!ends (FAILED));
-  t.leaving = true;
+  t.host.leaving = true;
   because (WAIT, STOPPED);
-  t.leaving = false;
-  t.busy = true;
+  t.host.leaving = false;
+  t.host.busy = true;
   because (WAIT, BUSY);
   t.node.suspended = true;
   because (WAIT, SUSPENDED);
-  t.due = t.busy = t.node.suspended = false;
+  t.derived.due = t.host.busy = t.node.suspended = false;
   because (NOTHING, SERVES);
 }
 END_TEST
@@ -84,7 +84,7 @@ START_TEST (fenced_resets)
     watch (secondary_of_two (), place);
     next_is (NOTHING);
     set_keys (1, TL_HOLDER_PEER, false, true);
-    t.since_reset = 0;
+    t.derived.since_reset = 0;
     because (RESET, FENCED);
     t.node = primary_of_two;
     next_is (NOTHING);
@@ -101,13 +101,13 @@ START_TEST (lost_disks_reset)
   watch (primary_of_two, TL_POOL_HERE);
   peer_reports ();
   pools[0].suspended = true;
-  t.lost_for = TL_LOST_FOR - 1;
+  t.derived.lost_for = TL_LOST_FOR - 1;
   next_is (NOTHING);
-  t.lost_for = TL_LOST_FOR;
+  t.derived.lost_for = TL_LOST_FOR;
   because (RESET, DISKS_LOST);
-  t.since_reset = TL_RESET_EVERY - 1;
+  t.derived.since_reset = TL_RESET_EVERY - 1;
   because (WAIT, RESET_RECENTLY);
-  t.since_reset = TL_RESET_EVERY;
+  t.derived.since_reset = TL_RESET_EVERY;
   t.fence = TL_FENCE_COMMAND;
   next_is (RESET);
   t.fence = TL_FENCE_OFF;
@@ -118,12 +118,12 @@ END_TEST
 START_TEST (lost_disks_need_a_peer)
 {
   watch (primary_alone (), TL_POOL_HERE);
-  t.lost_for = TL_LOST_FOR;
+  t.derived.lost_for = TL_LOST_FOR;
   pools[0].suspended = t.node.spool_in_sync = true;
   because (WAIT, ONLY_COPY);
   t.node = secondary_alone ();
   because (WITHDRAW, POOL_SUSPENDED);
-  t.serving = false;
+  t.derived.serving = false;
   because (WAIT, POOL_SUSPENDED);
   t.node = primary_of_two;
   peer_reports ();
@@ -144,7 +144,7 @@ START_TEST (only_copy_stays)
     next_is (RESET);
     *node = primary_alone ();
     because (WITHDRAW, ONLY_COPY);
-    t.serving = false;
+    t.derived.serving = false;
     because (WAIT, ONLY_COPY);
     node->spool_in_sync = true;
     next_is (RESET);

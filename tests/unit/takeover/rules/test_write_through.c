@@ -27,7 +27,7 @@ begin (unsigned copies)
                            .peer.current = copies == 2,
                            .pools = &pool,
                            .n_pools = 1,
-                           .tried = true};
+                           .memory.turn.tried = true};
   w = (struct tl_write_through){0};
   now = 1;
 }
@@ -58,9 +58,9 @@ END_TEST
 START_TEST (dead_standby_is_not_awaited)
 {
   begin (1);
-  t.silence = 14;
+  t.host.silence = 14;
   after (0, KEEP);
-  t.silence = 15;
+  t.host.silence = 15;
   after (0, DRAIN);
 }
 END_TEST
@@ -141,9 +141,9 @@ START_TEST (only_an_idle_primary_changes)
   for (unsigned i = 0; i < 7; i++) {
     begin (2);
     w.requested = true;
-    t.busy = i == 0;
-    t.importing = i == 1;
-    t.tried = i != 2;
+    t.host.busy = i == 0;
+    t.host.importing = i == 1;
+    t.memory.turn.tried = i != 2;
     t.node.suspended = i == 3;
     t.node.role = i == 4 ? TL_SECONDARY : TL_PRIMARY;
     t.node.presence = i == 5 ? TL_NODE_SILENT : TL_NODE_ANSWERS;
