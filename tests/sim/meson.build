@@ -85,7 +85,7 @@ sim_sources = files(
 sim_needs = declare_dependency(
   dependencies: [agent_dep, ballot_dep, core_dep, setup_dep, store_dep],
   link_args: '-Wl,--wrap=calloc,--wrap=free,--wrap=reallocarray,' +
-    '--wrap=strdup,--wrap=tl_takeover_next')
+    '--wrap=strdup,--wrap=tl_takeover_next,--wrap=tl_takeover_check')
 twinlog_sim = executable('twinlog-sim', 'main.c', sim_sources,
   dependencies: sim_needs,
   override_options: ['optimization=3'])

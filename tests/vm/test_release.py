@@ -114,12 +114,16 @@ def test_downgrade():
 
 
 def plugs(commit):
-    """While only b is upgraded, each release takes over from the other."""
+    """While only b is upgraded, each release moves the pools to the other, and
+    takes over from it."""
     service = old_service(commit)
     a, b = service.site.nodes
     debian.by_dpkg(b)
     b.run('sync')
     restart_node(service)
+    for machine in (a, b):
+        takeover.await_ready(machine)
+        move(service)
     for release in ('old', 'new'):
         takeover.await_ready(service.active)
         service.pull_the_plug(f'a power cut of the {release} release')

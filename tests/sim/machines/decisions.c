@@ -142,6 +142,7 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
     count (sim, next);
   }
   process->decision = next;
+  process->withholds = false;
   process->looked = process->node_read;
   if (process->kind == P_WATCHER) {
     self.machine->reason = next.reason;
@@ -168,14 +169,24 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
   check_fence (sim, t, next);
 }
 
+void
+decisions_check_stop (void)
+{
+  if (self.process->withholds)
+    sim_violate (self.sim, "%s stops serving after a failed assertion",
+                 self.machine->name);
+}
+
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 struct tl_decision __real_tl_takeover_next (const struct tl_takeover *t);
+const char *__real_tl_takeover_check (const struct tl_takeover *t,
+                                      struct tl_decision next);
 
 struct tl_decision
 __wrap_tl_takeover_next (const struct tl_takeover *t)
 {
   struct tl_decision next = __real_tl_takeover_next (t);
-  const char *assertion = tl_takeover_check (t, next);
+  const char *assertion = __real_tl_takeover_check (t, next);
 
   if (assertion)
     sim_violate (self.sim, "the assertion %s fails for step %d", assertion,
@@ -185,5 +196,19 @@ __wrap_tl_takeover_next (const struct tl_takeover *t)
   if (self.process && self.sim->violated)
     process_sleep (0); /* the seed ends */
   return next;
+}
+
+/* In the storms of some seeds, assertions fail as if the agent had a bug. */
+const char *
+__wrap_tl_takeover_check (const struct tl_takeover *t, struct tl_decision next)
+{
+  bool stops = next.step == TL_STEP_RESET || next.step == TL_STEP_WITHDRAW ||
+               next.step == TL_STEP_EXPORT || next.step == TL_STEP_SWITCHOVER;
+
+  if (self.sim->seed % 16 != 9 || t->task.dry_run || !stops ||
+      !process_fails (30))
+    return __real_tl_takeover_check (t, next);
+  self.process->withholds = true;
+  return "a fault of the simulator";
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

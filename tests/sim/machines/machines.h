@@ -170,6 +170,9 @@ bool adopt_tick (struct sim *sim);
 void mislead (struct sim *sim, struct machine *machine);
 void mislead_repair (struct sim *sim);
 
+/* decisions.c: the calling process stops the services, or the machine. */
+void decisions_check_stop (void);
+
 /* hangs.c */
 enum ailment ailment_of (const struct sim *sim, const struct machine *machine);
 /* The process that runs waits for as long as its machine has AILMENT. */

@@ -117,6 +117,7 @@ machine_reset (void)
   bool limited = why != TL_BECAUSE_FENCED && why != TL_BECAUSE_POOL_ON_BOTH;
   bool recorded = is_recorded (process);
 
+  decisions_check_stop ();
   process_act (false);
   guard_reset (sim, machine, process);
   sim_count (sim, !limited                       ? T_RESETS_FENCED
@@ -140,6 +141,7 @@ machine_reboot (void)
 {
   struct sim *sim = self.sim;
 
+  decisions_check_stop ();
   process_act (false);
   sim_count (sim, T_REBOOTS);
   if (self.machine->reset_at != NEVER &&
@@ -278,6 +280,8 @@ machine_has_services (void)
 bool
 machine_set_services (enum services_verb verb)
 {
+  if (verb != SERVICES_START)
+    decisions_check_stop ();
   process_act (false);
   if (verb == SERVICES_STOP_ADDED)
     return !process_hangs ();

@@ -48,6 +48,7 @@ struct process {
   /* Of the agent. */
   struct options options;
   bool dismissed; /* a sentinel's watcher was stopped on request */
+  bool withholds; /* an assertion has failed for its last decision */
   job_function *job;
   void *result;
   struct process *attach;
