@@ -290,12 +290,19 @@ void services_note (const struct agent *a, enum record record, bool set);
 /* T2: does the administrator's stop of the services stand? */
 bool services_are_stopped (void);
 
-/* RECORD_SERVED; its entry for the present import of POOL, or NULL; and its
- * replacement, which uses RECORD up.
- */
-json_t *served_load (void);
-json_t *served_entry (const json_t *record, const struct pool *pool);
-bool served_store (json_t *record);
+/* RECORD_SERVED, for the present import of each pool, by its index. */
+struct served_record {
+  struct served_pool {
+    char *unmounted; /* NULL: no attempt has served this import */
+    bool shared, started, exported; /* as in struct pool */
+  } pools[POOLS_MAX];
+};
+
+struct served_record served_load (const struct agent *a);
+void served_clear (struct served_record *record);
+
+/* After a repair of POOL. */
+void served_set_unmounted (const struct pool *pool, const char *unmounted);
 
 /* Run COMMAND.  False with MISSING. */
 bool services_share (struct agent *a, const char *command);

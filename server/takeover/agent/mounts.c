@@ -121,11 +121,7 @@ repair_pool (struct agent *a, const struct pool *pool, const char *owed)
       (strcmp (command, ZFS_SHARE) == 0 || services_share (a, command));
 
   if (served) {
-    json_t *record = served_load ();
-
-    json_object_set_new (served_entry (record, pool), "unmounted",
-                         json_string (left));
-    served_store (record);
+    served_set_unmounted (pool, left);
     if (!left[0])
       inform ("all datasets of pool %s are served now", pool->is.name);
   }
@@ -135,19 +131,20 @@ repair_pool (struct agent *a, const struct pool *pool, const char *owed)
 
 /* False: it was interrupted. */
 static bool
-visit_pool (struct pass *pass, struct agent *a, const struct pool *pool)
+visit_pool (struct pass *pass, struct agent *a, unsigned p)
 {
-  json_t *record = served_load ();
-  const json_t *entry = served_entry (record, pool);
+  struct served_record record = served_load (a);
+  const char *unmounted = record.pools[p].unmounted;
+  const struct pool *pool = &a->pools[p];
   bool done = true;
 
-  pass->owed = text_in (entry, "unmounted");
-  pass->facts.complete = entry ? !a->facts.host.disturbed : pass->unfailed;
+  pass->owed = unmounted ?: "";
+  pass->facts.complete = unmounted ? !a->facts.host.disturbed : pass->unfailed;
   if (pass->owed[0] && is_undisturbed () && repair_pool (a, pool, pass->owed))
     pass->changed = true;
   if (a->facts.fence != TL_FENCE_OFF)
     done = note_pool (pass, pool->is.name);
-  json_decref (record);
+  served_clear (&record);
   return done;
 }
 
@@ -172,7 +169,7 @@ run_pass (struct agent *a, const void *input, void *result)
                            .peer_ignores = in->peer.ignores};
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->pools[p].served && a->pools[p].listed && !a->pool_facts[p].suspended)
-      done = visit_pool (&pass, a, &a->pools[p]) && done;
+      done = visit_pool (&pass, a, p) && done;
   loss_look_at_replays (a);
   *out = (struct mounts_result){.stamp = pass.stamp,
                                 .done = done && pass.facts.settled,

@@ -129,12 +129,10 @@ pass_pool (struct pass *pass, unsigned p)
   int64_t began = machine_now ();
   struct datasets all;
   bool listed = machine_datasets (pass->a->pools[p].is.name, &all);
-  json_t *record = served_load ();
-  bool exported =
-      !pass->in->insists &&
-      status_is_true (served_entry (record, &pass->a->pools[p]), "exported");
+  struct served_record record = served_load (pass->a);
+  bool exported = !pass->in->insists && record.pools[p].exported;
 
-  json_decref (record);
+  served_clear (&record);
   pass->listing += machine_now () - began;
   for (struct dataset *one = all.at; listed && one < all.at + all.n; one++) {
     enum tl_replay next, otherwise;

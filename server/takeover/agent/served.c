@@ -52,18 +52,20 @@ static void
 look_at_datasets (struct watcher *w)
 {
   const struct agent *a = w->a;
-  json_t *record = a->facts.derived.serving ? served_load () : NULL;
+  struct served_record record;
 
   w->lacking[0] = '\0';
+  if (!a->facts.derived.serving)
+    return;
+  record = served_load (a);
   for (unsigned p = 0; p < a->facts.n_pools && !w->lacking[0]; p++) {
-    const char *names =
-        text_in (served_entry (record, &a->pools[p]), "unmounted");
+    const char *names = record.pools[p].unmounted ?: "";
 
     if (names[0] && a->pool_facts[p].place == TL_POOL_HERE)
       snprintf (w->lacking, sizeof w->lacking, "%.*s",
                 (int)strcspn (names + 1, "\n"), names + 1);
   }
-  json_decref (record);
+  served_clear (&record);
 }
 
 /* A watch-link= that has never existed may be mistyped, and proves nothing. */

@@ -25,8 +25,8 @@ services_are_stopped (void)
 
 /* ---- The record of the served pools ---- */
 
-json_t *
-served_load (void)
+static json_t *
+load (void)
 {
   char *text = machine_has_record (RECORD_STARTED, 0)
                    ? machine_load (RECORD_SERVED, 0)
@@ -37,16 +37,17 @@ served_load (void)
   return record ?: json_object ();
 }
 
-json_t *
-served_entry (const json_t *record, const struct pool *pool)
+static json_t *
+entry_of (const json_t *record, const struct pool *pool)
 {
   json_t *entry = json_object_get (record, pool->is.name);
 
   return decimal_in (entry, "serial") == pool->serial ? entry : NULL;
 }
 
-bool
-served_store (json_t *record)
+/* RECORD is used up. */
+static bool
+store (json_t *record)
 {
   char *text = json_dumps (record, JSON_COMPACT);
   bool stored = text && machine_store (RECORD_SERVED, 0, text);
@@ -57,6 +58,43 @@ served_store (json_t *record)
   free (text);
   json_decref (record);
   return stored;
+}
+
+struct served_record
+served_load (const struct agent *a)
+{
+  struct served_record record = {0};
+  json_t *all = load ();
+
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    const json_t *entry = entry_of (all, &a->pools[p]);
+
+    if (entry)
+      record.pools[p] = (struct served_pool){
+          .unmounted = allocated (strdup (text_in (entry, "unmounted"))),
+          .shared = status_is_true (entry, "shared"),
+          .started = status_is_true (entry, "started"),
+          .exported = status_is_true (entry, "exported")};
+  }
+  json_decref (all);
+  return record;
+}
+
+void
+served_clear (struct served_record *record)
+{
+  for (unsigned p = 0; p < POOLS_MAX; p++)
+    free (record->pools[p].unmounted);
+}
+
+void
+served_set_unmounted (const struct pool *pool, const char *unmounted)
+{
+  json_t *all = load ();
+
+  json_object_set_new (entry_of (all, pool), "unmounted",
+                       json_string (unmounted));
+  store (all);
 }
 
 /* Without the record, only another attempt can mount what is missing. */
@@ -73,7 +111,7 @@ record_pools (struct agent *a, bool shared)
                      tl_decimal_json (pool->serial), "unmounted",
                      pool->unmounted, "shared", shared || pool->shared,
                      "started", !a->start_failed, "exported", pool->exported));
-  a->unrecorded = !served_store (record);
+  a->unrecorded = !store (record);
 }
 
 /* ---- The start ---- */

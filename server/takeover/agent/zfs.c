@@ -30,20 +30,21 @@ static bool
 recall (struct agent *a, unsigned p)
 {
   struct pool *pool = &a->pools[p];
-  json_t *record = served_load (), *entry = served_entry (record, pool);
+  struct served_record record = served_load (a);
+  const struct served_pool *entry = &record.pools[p];
 
-  pool->recalled = entry && a->options.follow && !a->serves_again &&
+  pool->recalled = entry->unmounted && a->options.follow && !a->serves_again &&
                    !a->pool_facts[p].progress.log_dropped;
   if (pool->recalled) {
-    pool->unmounted = allocated (strdup (text_in (entry, "unmounted")));
-    pool->exported = status_is_true (entry, "exported");
-    pool->shared = status_is_true (entry, "shared");
-    pool->started = status_is_true (entry, "started");
+    pool->unmounted = allocated (strdup (entry->unmounted));
+    pool->exported = entry->exported;
+    pool->shared = entry->shared;
+    pool->started = entry->started;
     if (pool->unmounted[0])
       lack (a->missing, "a dataset of pool %s is still not mounted",
             pool->is.name);
   }
-  json_decref (record);
+  served_clear (&record);
   return pool->recalled;
 }
 

@@ -22,6 +22,15 @@ is_held (const struct tl_leaf *leaf)
   return leaf->read && leaf->keys.holder == TL_HOLDER_SELF;
 }
 
+static inline const struct tl_import *
+find_import (const struct tl_imports *imports, uint64_t guid)
+{
+  for (unsigned i = 0; i < imports->n && guid != 0; i++)
+    if (imports->pools[i].guid == guid)
+      return &imports->pools[i];
+  return NULL;
+}
+
 /* W3: the volume holds no write that a pool needs. */
 static inline bool
 is_marked (const struct tl_node_facts *node)
@@ -61,15 +70,6 @@ enum tl_fact takeover_pool_lost (const struct tl_takeover *takeover,
 /* By its last report: has the peer's attempt to serve succeeded? */
 bool takeover_peer_has_served (const struct tl_takeover *takeover);
 
-/* POOL was scanned, and is not here.  Does it still have its log on the volume?
- */
-enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
-                                const struct tl_pool_facts *pool);
-
-/* T2: before the volume's label is read, is it expected to name POOL? */
-bool takeover_expects (const struct tl_takeover *takeover,
-                       const struct tl_pool_facts *pool);
-
 /* Do the disks that were found have POOL as it was last exported?  Unless
  * label_vouches, only as far as this machine knows.
  */
@@ -93,6 +93,17 @@ bool takeover_peer_is_stuck (const struct tl_takeover *takeover,
  */
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
                                   bool planned);
+
+/* facts_log.c */
+
+/* POOL was scanned, and is not here.  Does it still have its log on the volume?
+ */
+enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
+                                const struct tl_pool_facts *pool);
+
+/* T2: before the volume's label is read, is it expected to name POOL? */
+bool takeover_expects (const struct tl_takeover *takeover,
+                       const struct tl_pool_facts *pool);
 
 /* duty.c */
 

@@ -28,7 +28,7 @@
 #define TL_REPORT_VALID (15 * TL_SECOND_MS)
 #define TL_REPORT_RECENT (60 * TL_SECOND_MS) /* T2: of a peer that was lost */
 
-/* ---- From observations to facts: facts.c ---- */
+/* ---- From observations to facts: facts.c and facts_log.c ---- */
 
 /* Set PLACE, IDENTIFIED and SUSPENDED.  For one who WATCHES, a pool is here
  * only when its import has ended.
