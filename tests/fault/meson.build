@@ -95,7 +95,8 @@ foreach name, function : {
     suite: 'fault')
 endforeach
 
-foreach name : ['agent', 'crash', 'pool', 'rival', 'verdict', 'watchdog']
+foreach name : ['agent', 'crash', 'pool', 'rival', 'unreported', 'verdict',
+  'watchdog']
   test('hangs-' + name, python,
     args: [files('test_hangs.py'), 'test_' + name],
     env: test_environment,

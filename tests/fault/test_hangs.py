@@ -132,6 +132,22 @@ def test_crash():
     pair.stays(lambda: not stopped.a.was_reset(), 10, 'a reset after a stop')
 
 
+def test_unreported():
+    """A node that has restarted has no report, which is not a new agent's."""
+    site = Site(deadline=3, hang_timeout=20).start()
+    a, b = site.nodes
+    a.write('proc/uptime', '1000.0 1000.0\n')
+    a.stop_agent()
+    a.follow(NOTIFY_SOCKET=f'{a.root}/run/notify')
+    a.says('this machine serves', 2)
+    a.verdict()
+    a.agent.send_signal(signal.SIGKILL)
+    a.node.kill()
+    b.serves()
+    a.node.start()
+    wait_for(a.was_reset, 'the machine that still has the pool resets', WAIT)
+
+
 def test_watchdog():
     site = ready_site(write_through='off')
     a = site.a
@@ -175,4 +191,4 @@ def test_watchdog():
 
 if __name__ == '__main__':
     pair.main(test_pool, test_verdict, test_rival, test_agent, test_crash,
-              test_watchdog)
+              test_unreported, test_watchdog)

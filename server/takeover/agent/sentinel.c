@@ -81,7 +81,7 @@ is_done (const struct agent *a, const volatile struct pulse *pulse,
     return true;
   return !pulse->guards || silent_for > limit + TL_SOUND_FOR ||
          (a->node.answers &&
-          (int64_t)a->node.own.age + TURN < machine_now () - *ended_at);
+          a->node.own.age + TURN < (uint64_t)(machine_now () - *ended_at));
 }
 
 static bool
