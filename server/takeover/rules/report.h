@@ -13,7 +13,8 @@
 #include "rules/maintenance.h"
 #include "rules/served.h"
 
-#define TL_VERY_OLD (UINT64_MAX / 2) /* the age of what was never reported */
+/* The age of what was never reported.  A sum of a few fits into an int64_t. */
+#define TL_VERY_OLD (UINT64_MAX / 16)
 #define TL_TEXTS_MAX 32
 #define TL_REPORTED_SPARES 640 /* more do not fit into a report */
 #define TL_UNCOUNTED UINT32_MAX
@@ -35,6 +36,8 @@ struct tl_reported_pool {
   uint64_t guid, layout;
   const char *name, *health;
   enum tl_pool_place place; /* in doubt it is here */
+  const char
+      *place_word; /* when it is decoded: a later release may have more */
   bool suspended;
   bool marked; /* these two: as in struct tl_pool_memory */
   uint64_t imported_txg;

@@ -63,8 +63,8 @@ pools_json (const struct tl_agent_report *report)
   for (const struct tl_reported_pool *pool = report->pools;
        pool < report->pools + report->n_pools; pool++)
     json_array_append_new (
-        pools, json_pack ("{s:o, s:s, s:o}", "name", word_json (pool->name),
-                          "place", report_place_word (pool->place), "health",
+        pools, json_pack ("{s:o, s:o, s:o}", "name", word_json (pool->name),
+                          "place", word_json (pool->place_word), "health",
                           word_json (pool->health)));
   return pools;
 }
@@ -119,6 +119,8 @@ static void
 report_of_held (const struct held_report *held, struct tl_agent_report *report)
 {
   agent_report_decode (held->json, report);
+  if (!held->json)
+    return;
   report->age = held->age;
   report->current = held->current;
 }

@@ -10,14 +10,12 @@
 
 #include <jansson.h>
 
-/* ---- report_encode.c, report_decode.c and report_keys.c ---- */
+/* ---- report_encode.c and report_decode.c ---- */
 
 json_t *agent_report_encode (const struct tl_agent_report *report);
 
 /* REPORT points into JSON, which may be NULL or malformed. */
 void agent_report_decode (const json_t *json, struct tl_agent_report *report);
-
-const char *report_place_word (unsigned place);
 
 /* ---- report.c ---- */
 

@@ -220,6 +220,9 @@ derive (struct tl_agent_report *report)
   /* A list that is missing or was cut proves the absence of no pool. */
   if (!json_is_array (imports) || json_array_size (imports) > report->imports.n)
     report->imports.complete = false;
+  /* An earlier release limits these lines only by their length. */
+  if (report->inspection.early_acks.lines.n == TL_TEXTS_MAX)
+    report->inspection.early_acks.complete = false;
   for (unsigned p = 0; p < report->n_pools; p++)
     report->pools[p].suspended =
         strcmp (report->pools[p].health, "SUSPENDED") == 0;

@@ -26,8 +26,8 @@
 #define WORDS_OF(function, n) .word = (function), .most = (n)
 /* clang-format on */
 
-const char *
-report_place_word (unsigned place)
+static const char *
+place_word (unsigned place)
 {
   static const char *const words[] = {[TL_POOL_AWAY] = "away",
                                       [TL_POOL_IMPORTING] = "importing",
@@ -228,8 +228,9 @@ const struct report_key report_keys[] = {
     POOL ("spares", SPARES, spares),
     POOL ("marked", BOOL, marked, OPTIONAL),
     POOL ("place", WORD, place,
-          WORDS_OF (report_place_word, TL_POOL_HERE + 1),
+          WORDS_OF (place_word, TL_POOL_HERE + 1),
           .earlier = TL_POOL_HERE),
+    POOL ("place", TEXT, place_word, .flags = KEY_READ),
     POOL ("health", TEXT, health, OPTIONAL),
     POOL ("disks", NUMBER, disks),
     POOL ("vdevs", NUMBER, vdevs),

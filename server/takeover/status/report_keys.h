@@ -1,4 +1,4 @@
-/* The table from which report_codec.c encodes and decodes a report. */
+/* The table by which a report is encoded and decoded. */
 #ifndef TWINLOG_STATUS_REPORT_KEYS_H
 #define TWINLOG_STATUS_REPORT_KEYS_H
 

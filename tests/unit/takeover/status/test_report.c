@@ -60,6 +60,7 @@ START_TEST (words_of_a_later_release)
   ck_assert (facts.findings.has[TL_FINDING_NO_ROOM]);
   ck_assert (report.reason == TL_BECAUSE_NONE && report_has_pool (&report));
   ck_assert_str_eq (report.reason_word, "later");
+  ck_assert_str_eq (report.pools[0].place_word, "later");
   ck_assert (report.clients.state == TL_CLIENTS_UNKNOWN);
   ck_assert_uint_eq (report.clients.missing, 1u << TL_PART_NFS);
 }
