@@ -70,7 +70,7 @@ struct agent {
 
   bool disks_silent; /* no keys were read, so the disks get more time */
 
-  const char *failed_assertion; /* the last one that was logged */
+  const char *failed_assertion; /* of the last decision, or NULL */
 
   /* Of one attempt. */
   int lock;

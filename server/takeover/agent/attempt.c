@@ -180,6 +180,21 @@ carry_power (struct agent *a)
     tl_log (TL_WARNING, "cannot write to the lock file: %m");
 }
 
+/* An assertion forbids DECISION.  False: the attempt ends as after a step that
+ * has failed, so a move serves the pools here again.
+ */
+static bool
+withhold (struct agent *a, struct tl_decision *decision)
+{
+  a->obstacle = decision->reason = TL_BECAUSE_ASSERTION;
+  if (tl_takeover_can_skip (&a->facts, *decision)) {
+    decision->step = TL_STEP_SKIP;
+    return true;
+  }
+  fail (a, TL_FAILED, "%s", tl_reason_text (decision->reason));
+  return false;
+}
+
 struct tl_decision
 attempt (struct agent *a, enum tl_goal goal)
 {
@@ -207,12 +222,8 @@ attempt (struct agent *a, enum tl_goal goal)
       a->obstacle = decision.reason;
     if (tl_step_ends_attempt (decision.step))
       break;
-    /* As after any step that fails, a move then serves the pools here again. */
-    if (!step_is_permitted (a, decision)) {
-      a->obstacle = decision.reason = TL_BECAUSE_ASSERTION;
-      fail (a, TL_FAILED, "%s", tl_reason_text (decision.reason));
+    if (!step_is_permitted (a, decision) && !withhold (a, &decision))
       break;
-    }
     done = step (a, decision);
     if (decision.step == TL_STEP_POWER_OFF)
       carry_power (a);

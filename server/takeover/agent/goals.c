@@ -243,7 +243,7 @@ goal_take_back (struct agent *a)
     end = attempt (a, TL_GOAL_TAKE);
     if (end.step != TL_STEP_NOTHING && a->failure_status)
       lack (a->missing, "%s", a->failure);
-    if (end.reason != TL_BECAUSE_NO_NODE)
+    if (end.reason != TL_BECAUSE_NO_NODE && end.reason != TL_BECAUSE_ASSERTION)
       return;
   }
   serve_what_stayed (a);

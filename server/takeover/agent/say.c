@@ -35,13 +35,12 @@ step_is_permitted (struct agent *a, struct tl_decision decision)
 {
   const char *assertion = tl_takeover_check (&a->facts, decision);
 
-  if (assertion && assertion != a->failed_assertion) {
+  if (assertion && assertion != a->failed_assertion)
     tl_log (TL_ERROR,
             "internal error: the step \"%s\" (%s) is withheld, since the "
             "assertion \"%s\" has failed",
             tl_step_word (decision.step), tl_reason_word (decision.reason),
             assertion);
-    a->failed_assertion = assertion;
-  }
+  a->failed_assertion = assertion;
   return !assertion;
 }

@@ -175,3 +175,13 @@ tl_takeover_check (const struct tl_takeover *t, struct tl_decision next)
   /* A dry run changes nothing, and pretends that its steps have succeeded. */
   return t->task.dry_run ? NULL : check_step (t, next);
 }
+
+bool
+tl_takeover_can_skip (const struct tl_takeover *t, struct tl_decision next)
+{
+  /* Before the log is read, a step concerns the node and all pools.  A pool
+   * that is settled would be skipped for ever.
+   */
+  return !is_giving (t) && t->progress.log_read && next.pool < t->n_pools &&
+         !t->pools[next.pool].progress.settled;
+}

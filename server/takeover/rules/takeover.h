@@ -148,6 +148,10 @@ struct tl_decision tl_takeover_next (const struct tl_takeover *takeover);
 const char *tl_takeover_check (const struct tl_takeover *takeover,
                                struct tl_decision decision);
 
+/* After that: can the attempt leave out this pool, and serve the others? */
+bool tl_takeover_can_skip (const struct tl_takeover *takeover,
+                           struct tl_decision decision);
+
 /* Does the decision's command, or its import, use this disk of its pool? */
 bool tl_takeover_uses (const struct tl_takeover *takeover,
                        struct tl_decision decision, const struct tl_leaf *leaf);

@@ -202,10 +202,11 @@ __wrap_tl_takeover_next (const struct tl_takeover *t)
 const char *
 __wrap_tl_takeover_check (const struct tl_takeover *t, struct tl_decision next)
 {
-  bool stops = next.step == TL_STEP_RESET || next.step == TL_STEP_WITHDRAW ||
+  bool risky = next.step == TL_STEP_IMPORT_FORCED ||
+               next.step == TL_STEP_RESET || next.step == TL_STEP_WITHDRAW ||
                next.step == TL_STEP_EXPORT || next.step == TL_STEP_SWITCHOVER;
 
-  if (self.sim->seed % 16 != 9 || t->task.dry_run || !stops ||
+  if (self.sim->seed % 16 != 9 || t->task.dry_run || !risky ||
       !process_fails (30))
     return __real_tl_takeover_check (t, next);
   self.process->withholds = true;

@@ -41,6 +41,21 @@ START_TEST (fence_and_import)
 }
 END_TEST
 
+START_TEST (other_pool_is_served)
+{
+  begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_alone ());
+  t.n_pools = 2;
+  pools[1].progress.settled = pools[1].progress.usable = true;
+  ck_assert (!tl_takeover_can_skip (&t, tl_takeover_next (&t)));
+  reaches_the_pool ();
+  next_is (REGISTER);
+  ck_assert (tl_takeover_can_skip (&t, last));
+  last = (struct tl_decision){TL_STEP_SKIP, TL_BECAUSE_ASSERTION, 0};
+  ck_assert (ends (DONE) && !tl_takeover_can_skip (&t, last));
+  next_is (SERVE);
+}
+END_TEST
+
 START_TEST (power_off)
 {
   begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_alone ());
@@ -96,5 +111,5 @@ START_TEST (nothing_forbids_the_service)
 }
 END_TEST
 
-UNIT_MAIN ("preconditions", fence_and_import, power_off, handover, reset,
-           nothing_forbids_the_service)
+UNIT_MAIN ("preconditions", fence_and_import, other_pool_is_served, power_off,
+           handover, reset, nothing_forbids_the_service)
