@@ -16,7 +16,7 @@ add_device (struct pool_devices *all, struct range *own,
   struct pool_device *device = NULL;
 
   /* A spare in use is listed twice. */
-  for (unsigned i = own->first; i < own->first + own->n; i++)
+  for (unsigned i = own->first; i < all->n_devices; i++)
     if (strcmp (all->devices[i].path, leaf->path) == 0)
       device = &all->devices[i];
   if (!device) {

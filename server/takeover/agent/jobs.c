@@ -4,8 +4,9 @@
 #define ALIGNED(size) (((size) + 15) & ~(size_t)15)
 
 #define FOR_ARRAYS(array, shape)                                               \
-  for (const struct array_member *array = (shape)->arrays;                     \
-       array < (shape)->arrays + SHAPE_ARRAYS && array->element; array++)
+  for (const struct array_member *(array) = (shape)->arrays;                   \
+       (array) < (shape)->arrays + SHAPE_ARRAYS && (array)->element;           \
+       (array)++)
 
 /* ---- Between processes ---- */
 
