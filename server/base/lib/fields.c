@@ -24,6 +24,8 @@ tl_report_differs (json_t *was, json_t *is) /* NOLINT(misc-no-recursion) */
   const char *key;
   json_t *value;
 
+  if (was == is)
+    return false;
   if (!json_is_object (was) || !json_is_object (is))
     return !json_equal (was, is);
   json_object_foreach (is, key, value)

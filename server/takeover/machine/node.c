@@ -159,8 +159,7 @@ encode (struct tl_agent_report *report)
 {
   json_t *json = agent_report_encode (report);
 
-  if (!report->has_moving ||
-      json_dumpb (json, NULL, 0, JSON_COMPACT) <= TL_MACHINE_MAX)
+  if (!report->has_moving || !tl_machine_check (json))
     return json;
   json_decref (json);
   json_decref (report->events);

@@ -40,13 +40,44 @@ is_deeper (json_t *value, unsigned levels)
   }
   return false;
 }
+
+static size_t
+text_bound (const char *text, size_t length)
+{
+  size_t bound = length + sizeof "\"\":";
+
+  for (const char *at = text; at < text + length; at++)
+    if ((unsigned char)*at < ' ' || *at == '"' || *at == '\\')
+      bound += sizeof "u001f";
+  return bound;
+}
+
+/* Not less than the length of VALUE's compact form, whose depth was checked. */
+static size_t
+length_bound (json_t *value)
+{
+  size_t bound = sizeof "-9223372036854775808", i;
+  const char *key;
+  json_t *inner;
+
+  if (json_is_string (value))
+    return text_bound (json_string_value (value), json_string_length (value));
+  json_object_foreach (value, key, inner)
+    bound += text_bound (key, strlen (key)) + length_bound (inner);
+  json_array_foreach (value, i, inner)
+    bound += length_bound (inner);
+  return bound;
+}
 /* NOLINTEND(misc-no-recursion) */
 
+/* A usual report is far below its limit, and printing it costs much more. */
 static bool
 is_longer (const json_t *value, size_t most)
 {
-  size_t length = json_dumpb (value, NULL, 0, TL_JSON_FORM);
+  size_t length = length_bound ((json_t *)value);
 
+  if (length > most)
+    length = json_dumpb (value, NULL, 0, TL_JSON_FORM);
   return length == 0 || length > most;
 }
 
@@ -166,10 +197,14 @@ tl_settings_json (const struct tl_node_config *c)
 bool
 tl_parameter_equal (const json_t *one, const json_t *other)
 {
-  char *a = json_dumps (one, TL_JSON_FORM | JSON_ENCODE_ANY);
-  char *b = json_dumps (other, TL_JSON_FORM | JSON_ENCODE_ANY);
-  bool equal = a && b && strcmp (a, b) == 0;
+  bool equal = json_equal (one, other);
+  char *a, *b;
 
+  if (equal || !json_is_real (one))
+    return equal;
+  a = json_dumps (one, TL_JSON_FORM | JSON_ENCODE_ANY);
+  b = json_dumps (other, TL_JSON_FORM | JSON_ENCODE_ANY);
+  equal = a && b && strcmp (a, b) == 0;
   free (a);
   free (b);
   return equal;
