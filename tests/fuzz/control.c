@@ -165,7 +165,10 @@ check_answer (struct tl_reader line, struct tl_reader answered)
     fuzz_one_line (text);
   } else if (!text) {
     HOLDS (json_unpack (request, "{s:s}", "command", &text) == 0);
-    HOLDS (strcmp (text, "status") == 0 && json_object_get (answer, "node"));
+    HOLDS (strcmp (text, "status") == 0);
+    HOLDS (json_object_get (answer, "node") ||
+           (json_is_true (json_object_get (request, "changes")) &&
+            json_is_array (json_object_get (answer, "changes"))));
   } else if (strcmp (text, "subscribed") == 0) {
     HOLDS (json_unpack (request, "{s:s!}", "command", &text) == 0);
     HOLDS (strcmp (text, "subscribe") == 0);
@@ -173,7 +176,8 @@ check_answer (struct tl_reader line, struct tl_reader answered)
     HOLDS (json_equal (request, json_array_get (silences, 0)));
     json_array_remove (silences, 0);
   } else if (strcmp (text, "reported") == 0) {
-    HOLDS (json_is_object (json_object_get (request, "report")));
+    HOLDS (json_is_object (json_object_get (request, "report")) ||
+           json_is_array (json_object_get (request, "changes")));
   } else {
     for (size_t i = 0; i < COUNT (options); i++)
       if (json_is_false (json_object_get (request, options[i].name)))
@@ -265,6 +269,12 @@ fuzz_seeds (void)
       "{\"command\":\"report\",\"report\":{\"next\":\"wait\",\"a\":[1.5]}}\n");
   seed_text ("{\"command\":\"promote\",\"\\u0066orce\":false}\n"
              "{\"command\":\"status\",\"histograms\":true}\n");
+  seed_end ();
+  seed_number (255, 1);
+  seed_text ("{\"command\":\"report\",\"changes\":[[{\"a\":{\"b\":1}}]]}\n"
+             "{\"command\":\"status\",\"changes\":true}\n"
+             "{\"command\":\"report\",\"changes\":[[\"a\",\"b\",[]]]}\n"
+             "{\"command\":\"status\",\"changes\":true}\n");
   seed_end ();
   for (unsigned i = 0; i <= TL_CONTROL_LINE; i++)
     seed_text (" ");

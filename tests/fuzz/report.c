@@ -25,7 +25,7 @@ check_status (const struct tl_report *report)
                                 .write = &latency,
                                 .read = &latency,
                                 .peer_report = *report};
-  char *line = tl_status_json (&status, &more);
+  char *line = tl_result_json ("node", tl_status_json (&status, &more));
   json_t *answer = json_loads (line, JSON_REJECT_DUPLICATES, NULL);
   const json_t *node = json_object_get (answer, "node");
   const json_t *machine = json_object_get (node, "peer-machine");

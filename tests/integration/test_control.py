@@ -1,5 +1,6 @@
 """The control socket: who may use it, and what it makes of bad requests."""
 
+import functools
 import json
 import os
 import socket
@@ -180,7 +181,41 @@ def test_subscribe():
         pair.check(len(lines.readlines()) < 50, 'requests count as changes')
 
 
+def test_changes():
+    """A lasting connection carries only changes, and loses none."""
+    both = pair.Pair(size='1M').create()
+    node = both.b
+    with socket.socket(socket.AF_UNIX) as client:
+        client.settimeout(60)
+        client.connect(node.control)
+        lines = client.makefile()
+
+        def ask(command, changes, status=pair.DONE):
+            request = {'command': command, 'changes': changes}
+            client.sendall(json.dumps(request).encode() + b'\n')
+            answer = json.loads(lines.readline())
+            pair.equal(answer['status'], status, answer.get('text'))
+            return answer
+
+        ask('report', [[{'next': 'wait', 'in': {'a': 1, 'b': 2}}]])
+        shown = ask('status', True)['node']
+        ask('report', [['in', 'b', None]])
+        both.a.twinlog('switchover', expect=pair.DONE)
+        node.wait(role='Primary')
+        for *keys, last, value in ask('status', True)['changes']:
+            pair.check(last != 'uuid', 'an unchanged key was sent')
+            functools.reduce(dict.get, keys, shown)[last] = value
+        pair.equal([shown['role'], shown['machine']['in']],
+                   ['Primary', {'a': 1, 'b': None}], 'the changed status')
+
+        # A report must not outgrow its limit step by step.
+        ask('report', [['in', 'a', '\n' * 4500]])
+        ask('report', [['in', 'b', '"' * 4500]], pair.USAGE)
+        ask('report', [['next', 'fence']], pair.USAGE)
+        pair.equal(node.get('machine')['next'], 'wait', 'the report')
+
+
 if __name__ == '__main__':
     pair.main(test_another_user, test_bad_requests, test_endless_line,
               test_idle_and_many, test_client_leaves_early,
-              test_client_leaves_in_the_middle, test_subscribe)
+              test_client_leaves_in_the_middle, test_subscribe, test_changes)

@@ -2,6 +2,7 @@
 query_needs = [base_dep, parameters_dep]
 query_lib = static_library('twinlog-query',
   'control.c',
+  'dialog.c',
   'pacemaker.c',
   'status.c',
   'volume.c',

@@ -148,37 +148,78 @@ parse_answer (const char *path, const char *line, json_t **answer, char *error,
 }
 
 int
-control_ask (const char *path, const json_t *request, unsigned timeout,
-             json_t **answer, char *error, size_t error_size)
+control_connect (const char *path, int64_t until, int *fd, char *error,
+                 size_t error_size)
 {
-  int64_t until = clock_milliseconds () + timeout;
-  char *line = NULL, *text = NULL, *buffer = NULL;
-  int fd, status;
+  int status;
+
+  *fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (*fd == -1)
+    return command_explain (TL_FAILED, error, error_size, "%s",
+                            strerror (errno));
+  status = connect_to (*fd, path, until, error, error_size);
+  if (status != TL_DONE)
+    close (*fd);
+  return status;
+}
+
+int
+control_exchange (int fd, const char *path, const json_t *request,
+                  int64_t until, json_t **answer, char *error,
+                  size_t error_size)
+{
+  char *text = json_dumps (request, JSON_COMPACT), *line = NULL;
+  char *buffer = malloc (ANSWER_MAX);
+  int status;
 
   *answer = NULL;
-  fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  text = json_dumps (request, JSON_COMPACT);
-  buffer = malloc (ANSWER_MAX);
-  if (fd == -1 || !text || !buffer || asprintf (&line, "%s\n", text) == -1) {
+  if (!text || !buffer || asprintf (&line, "%s\n", text) == -1) {
     status =
         command_explain (TL_FAILED, error, error_size, "%s", strerror (errno));
     line = NULL;
     goto out;
   }
-  status = connect_to (fd, path, until, error, error_size);
-  if (status == TL_DONE)
-    status = send_line (fd, path, line, until, error, error_size);
+  status = send_line (fd, path, line, until, error, error_size);
   if (status == TL_DONE)
     status = receive_line (fd, path, buffer, until, error, error_size);
   if (status == TL_DONE)
     status = parse_answer (path, buffer, answer, error, error_size);
 
 out:
-  if (fd != -1)
-    close (fd);
   free (buffer);
   free (text);
   free (line);
+  return status;
+}
+
+int
+control_ask (const char *path, const json_t *request, unsigned timeout,
+             json_t **answer, char *error, size_t error_size)
+{
+  int64_t until = clock_milliseconds () + timeout;
+  int fd, status = control_connect (path, until, &fd, error, error_size);
+
+  *answer = NULL;
+  if (status != TL_DONE)
+    return status;
+  status =
+      control_exchange (fd, path, request, until, answer, error, error_size);
+  close (fd);
+  return status;
+}
+
+int
+control_result (json_t **answer, char *error, size_t error_size)
+{
+  int status = (int)number_in (*answer, "status");
+
+  if (status != TL_DONE) {
+    control_clean (string_in (*answer, "text")
+                       ?: "the node refused and did not say why",
+                   error, error_size);
+    json_decref (*answer);
+    *answer = NULL;
+  }
   return status;
 }
 
@@ -188,7 +229,6 @@ control_request (const char *control, const char *volume, json_t *request,
                  size_t error_size)
 {
   char path[CONTROL_PATH_SIZE];
-  const char *text;
   int status;
 
   *answer = NULL;
@@ -196,17 +236,27 @@ control_request (const char *control, const char *volume, json_t *request,
   if (status == TL_DONE)
     status = control_ask (path, request, timeout, answer, error, error_size);
   json_decref (request);
-  if (status != TL_DONE)
-    return status;
-  status = (int)number_in (*answer, "status");
-  if (status != TL_DONE) {
-    text = string_in (*answer, "text");
-    control_clean (text ? text : "the node refused and did not say why", error,
-                   error_size);
-    json_decref (*answer);
-    *answer = NULL;
-  }
-  return status;
+  return status == TL_DONE ? control_result (answer, error, error_size)
+                           : status;
+}
+
+int
+status_check (const json_t *node, const char *control, const char *volume,
+              char *error, size_t error_size)
+{
+  const char *name = string_in (node, "name");
+  char clean[TL_NAME_SIZE];
+
+  if (!name)
+    return command_explain (TL_FAILED, error, error_size,
+                            "the node's answer is not understood; is it a node "
+                            "of twinlog, of this version?");
+  if (volume && strcmp (volume, name) != 0)
+    return command_explain (TL_USAGE, error, error_size,
+                            "the node at %s has the volume %s, not %s",
+                            control ? control : "that socket",
+                            control_clean (name, clean, sizeof clean), volume);
+  return TL_DONE;
 }
 
 /* The object of the node that REQUEST, which is used up, asks for. */
@@ -215,34 +265,14 @@ ask_node (const char *control, const char *volume, json_t *request,
           unsigned timeout, json_t **node, char *error, size_t error_size)
 {
   json_t *answer;
-  const char *name;
-  int status;
+  int status = control_request (control, volume, request, timeout, &answer,
+                                error, error_size);
+  json_t *given = json_object_get (answer, "node");
 
-  *node = NULL;
-  status = control_request (control, volume, request, timeout, &answer, error,
-                            error_size);
-  if (status != TL_DONE)
-    return status;
-  *node = json_incref (json_object_get (answer, "node"));
+  if (status == TL_DONE)
+    status = status_check (given, control, volume, error, error_size);
+  *node = status == TL_DONE ? json_incref (given) : NULL;
   json_decref (answer);
-  name = string_in (*node, "name");
-  if (!name) {
-    snprintf (error, error_size,
-              "the node's answer is not understood; is it a node of twinlog, "
-              "of this version?");
-    status = TL_FAILED;
-  } else if (volume && strcmp (volume, name) != 0) {
-    char clean[TL_NAME_SIZE];
-
-    snprintf (error, error_size, "the node at %s has the volume %s, not %s",
-              control ? control : "that socket",
-              control_clean (name, clean, sizeof clean), volume);
-    status = TL_USAGE;
-  }
-  if (status != TL_DONE) {
-    json_decref (*node);
-    *node = NULL;
-  }
   return status;
 }
 

@@ -47,6 +47,16 @@ int status_ask (const char *control, const char *volume, const char *option,
 /* The same within CONTROL_ASK_TIMEOUT; NULL after any failure. */
 json_t *status_of (const char *control, const char *volume, const char *option);
 
+/* The steps of those functions.  UNTIL is by clock_milliseconds. */
+int control_connect (const char *path, int64_t until, int *fd, char *error,
+                     size_t error_size);
+int control_exchange (int fd, const char *path, const json_t *request,
+                      int64_t until, json_t **answer, char *error,
+                      size_t error_size);
+int control_result (json_t **answer, char *error, size_t error_size);
+int status_check (const json_t *node, const char *control, const char *volume,
+                  char *error, size_t error_size);
+
 /* The kernel says WHO has sent the status; see SO_PASSCRED in unix(7). */
 bool status_sender (const char *control, struct ucred *who);
 

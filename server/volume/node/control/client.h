@@ -14,8 +14,10 @@ void tl_control_seat (struct tl_control_client *client, int fd, bool looks);
 bool tl_control_waits (struct tl_control_client *client);
 
 /* The reply to `status`, to be freed; or NULL. */
-char *tl_control_status (const struct tl_control_client *client,
-                         unsigned flags);
+char *tl_control_status (struct tl_control_client *client, unsigned flags);
+
+/* Take REPORT, or the changes in that list.  The reply, as above. */
+char *tl_control_report (struct tl_control_client *client, json_t *report);
 
 /* Close CLIENT with one line. */
 void tl_control_dismiss (struct tl_control_client *client, int status,

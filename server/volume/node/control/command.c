@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OPTIONS 4 /* of a command, at most */
+#define OPTIONS 5 /* of a command, at most */
 
 static const struct {
   const char *name;
@@ -19,7 +19,8 @@ static const struct {
 } commands[] = {
     {"status",
      -1,
-     {{"histograms", TL_HISTOGRAMS},
+     {{"changes", TL_ONLY_CHANGES},
+      {"histograms", TL_HISTOGRAMS},
       {"history", TL_WITH_HISTORY},
       {"settings", TL_WITH_SETTINGS},
       {"read-arbiter", TL_READ_ARBITER}}},
@@ -85,11 +86,13 @@ static int
 read_report (const json_t *object, struct tl_command_line *command, char *error,
              size_t error_size)
 {
-  json_t *report = json_object_get (object, "report");
-  const char *bad = tl_machine_check (report);
+  json_t *changes = json_object_get (object, "changes");
+  json_t *report =
+      json_is_array (changes) ? changes : json_object_get (object, "report");
+  const char *bad = json_is_array (changes) ? NULL : tl_machine_check (report);
 
   if (!bad && json_object_size (object) != 2)
-    bad = "report has no option but \"report\"";
+    bad = "report takes only \"report\", or only \"changes\"";
   if (bad) {
     snprintf (error, error_size, "%s", bad);
     return -1;

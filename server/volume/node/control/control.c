@@ -31,6 +31,9 @@ on_closed (uv_handle_t *handle)
   struct tl_control_client *client = handle->data;
 
   close (client->fd);
+  json_decref (client->shown);
+  json_decref (client->report);
+  client->shown = client->report = NULL;
   client->used = false;
   if (client->heir != -1)
     tl_control_seat (client, client->heir, client->heir_looks);
@@ -166,10 +169,9 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
     send_line (client, tl_answer_json (TL_REFUSED,
                                        "the group of status-group= has "
                                        "read-only access; run this as root"));
-  else if (command.report) {
-    tl_reports_put (client->node, json_incref (command.report));
-    send_line (client, tl_answer_json (TL_DONE, "reported"));
-  } else if (command.subscribe) {
+  else if (command.report)
+    send_line (client, tl_control_report (client, command.report));
+  else if (command.subscribe) {
     client->subscribed = false;
     tell_changes (client);
   } else if (command.silence.time) {

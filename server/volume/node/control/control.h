@@ -11,6 +11,7 @@
 
 #include "node/fs_warning.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -34,7 +35,8 @@ struct tl_control_client {
   bool served; /* it has sent a whole line */
   uint64_t since; /* time when it connected, or began or ended a line */
   bool subscribed;
-  uint64_t told; /* then: the node's CHANGES at its last line */
+  uint64_t told;          /* then: the node's CHANGES at its last line */
+  json_t *shown, *report; /* the bases of the next changes, or NULL */
   int fd;
   int heir;        /* a connection that waits for this place, or -1 */
   bool heir_looks; /* and may not act */

@@ -3,6 +3,8 @@
  */
 #include "node/control/status_json.h"
 #include "node/shared.h"
+#include "lib/changes.h"
+#include "node/control/client.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -102,6 +104,27 @@ tl_reports_put (struct tl_node *node, json_t *machine)
   reports->machine = machine;
   reports->reported = tl_now ();
   reports->due = true;
+}
+
+char *
+tl_control_report (struct tl_control_client *client, json_t *report)
+{
+  const char *bad = NULL;
+
+  if (json_is_array (report)) {
+    bad = tl_changes_apply (&client->report, report)
+              ? tl_machine_check (client->report)
+              : "the changes do not fit the last report on this connection";
+    report = client->report;
+  }
+  if (bad) {
+    /* Further changes could make it grow without a limit. */
+    json_decref (client->report);
+    client->report = NULL;
+    return tl_answer_json (TL_USAGE, bad);
+  }
+  tl_reports_put (client->node, json_incref (report));
+  return tl_answer_json (TL_DONE, "reported");
 }
 
 void

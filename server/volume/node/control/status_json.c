@@ -250,13 +250,11 @@ set_tls (json_t *node, const struct tl_status_more *more)
                  tl_json_string (more->strangers ? more->last_stranger : "")));
 }
 
-char *
+json_t *
 tl_status_json (const struct tl_status *status,
                 const struct tl_status_more *more)
 {
   json_t *node = json_object ();
-  json_t *answer;
-  char *line;
 
   set_node (node, status, more);
   set_health (node, status, more);
@@ -313,8 +311,15 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "verify", verify_json (status, more->now));
   json_object_set_new (node, "spool", tl_spool_json (status, more));
   tl_status_pair (node, status, more);
-  answer = json_pack ("{s:i, s:o}", "status", TL_DONE, "node", node);
-  line = json_dumps (answer, TL_JSON_FORM);
+  return node;
+}
+
+char *
+tl_result_json (const char *key, json_t *value)
+{
+  json_t *answer = json_pack ("{s:i, s:o}", "status", TL_DONE, key, value);
+  char *line = json_dumps (answer, TL_JSON_FORM);
+
   json_decref (answer);
   return line;
 }

@@ -63,15 +63,11 @@ struct tl_status_more {
   const char *peer_version;     /* of the connected peer; NULL: unknown */
 };
 
-/* The answer to a status request, {"status":0,"node":{...}}: one line without
- * its end, to be freed.  NULL where memory is short.
- */
-char *tl_status_json (const struct tl_status *status,
-                      const struct tl_status_more *more);
+/* The status, as a new object.  NULL where memory is short. */
+json_t *tl_status_json (const struct tl_status *status,
+                        const struct tl_status_more *more);
 
-/* Add to NODE, the object of that answer, the verdicts on the pair and what
- * comes from reports.
- */
+/* Add to NODE the verdicts on the pair and what comes from reports. */
 void tl_status_pair (json_t *node, const struct tl_status *status,
                      const struct tl_status_more *more);
 
@@ -88,6 +84,11 @@ json_t *tl_link_json (const struct tl_status_more *more);
 json_t *tl_rdma_json (const struct tl_status_more *more);
 
 json_t *tl_history_json (const struct tl_history *history, uint64_t now);
+
+/* {"status":0,KEY:VALUE}: one line without its end, to be freed.  VALUE is used
+ * up.  NULL where memory is short.
+ */
+char *tl_result_json (const char *key, json_t *value);
 
 /* {"status":STATUS,"text":TEXT}, the same. */
 char *tl_answer_json (int status, const char *text);

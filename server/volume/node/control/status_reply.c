@@ -1,11 +1,12 @@
 /* Gather the node's state for the reply to `status`. */
 #include "node/shared.h"
+#include "lib/changes.h"
 #include "node/control/client.h"
 #include "node/control/command.h"
 #include "node/control/status_json.h"
 
-char *
-tl_control_status (const struct tl_control_client *client, unsigned flags)
+static json_t *
+gather (const struct tl_control_client *client, unsigned flags)
 {
   struct tl_node *node = client->node;
   struct tl_status_more more = {
@@ -79,4 +80,19 @@ tl_control_status (const struct tl_control_client *client, unsigned flags)
   tl_unlock (node);
   tl_reports_show (node, session, &more);
   return tl_status_json (&status, &more);
+}
+
+char *
+tl_control_status (struct tl_control_client *client, unsigned flags)
+{
+  json_t *was = client->shown, *is = gather (client, flags), *changes;
+
+  if (!(flags & TL_ONLY_CHANGES))
+    return tl_result_json ("node", is);
+  client->shown = is;
+  if (!was)
+    return tl_result_json ("node", json_incref (is));
+  changes = tl_changes_between (was, is);
+  json_decref (was);
+  return tl_result_json ("changes", changes);
 }

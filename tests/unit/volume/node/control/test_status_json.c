@@ -68,7 +68,7 @@ fill (void)
 static json_t *
 answer (void)
 {
-  char *line = tl_status_json (&status, &more);
+  char *line = tl_result_json ("node", tl_status_json (&status, &more));
   json_t *root, *node;
 
   ck_assert_ptr_nonnull (line);
