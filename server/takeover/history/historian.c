@@ -8,7 +8,7 @@
 #include "lib/clock.h"
 #include "lib/host.h"
 #include "lib/journal.h"
-#include "query/status.h"
+#include "query/dialog.h"
 #include "lib/task.h"
 #include "query/volume.h"
 #include "query/wake.h"
@@ -42,6 +42,7 @@ struct historian {
   char control[PATH_MAX], node[TL_NAME_SIZE];
   int64_t configure_at, sync_at, mark_at, hold_until;
 
+  struct dialog dialog;
   struct observer observer;
   struct exchange exchange;
   struct outbox boxes[CHANNELS];
@@ -349,11 +350,13 @@ take_turn (struct historian *h)
 {
   struct takeover_status status;
   json_t *node;
+  char error[1024];
   bool rests;
 
   if (clock_milliseconds () >= h->configure_at)
     configure (h);
-  node = status_of (h->control, h->order.volume, NULL);
+  dialog_status (&h->dialog, h->control, h->order.volume, CONTROL_ASK_TIMEOUT,
+                 &node, error, sizeof error);
   status = takeover_status_of (node);
   if (!h->usable && tl_name_valid (status.volume.node))
     snprintf (h->node, sizeof h->node, "%s", status.volume.node);

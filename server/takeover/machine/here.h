@@ -94,8 +94,9 @@ void scan_time_restore (int lock);
 /* In a new job: a command must notice the watcher's death. */
 void listener_close (void);
 
-/* Close the connection of machine_await. */
+/* Close the connections to the node: all, and that of machine_node. */
 void jobs_close (void);
+void node_close (void);
 
 /* The caller's loop goes on, so a reset that it prepared was cancelled. */
 void reset_retract (void);

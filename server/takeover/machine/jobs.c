@@ -137,6 +137,7 @@ void
 jobs_close (void)
 {
   wake_close (&wake);
+  node_close ();
   while (n_exits > 0)
     close (exits[--n_exits].fd);
 }

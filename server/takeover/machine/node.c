@@ -3,6 +3,7 @@
 #include "history/historian.h"
 #include "query/control.h"
 #include "query/facts.h"
+#include "query/dialog.h"
 #include "machine/inspect/inspect.h"
 #include "machine/node_status.h"
 #include "probes/probes.h"
@@ -14,6 +15,7 @@ static bool file_usable;
 static const struct tl_node_config *config; /* in force; NULL: no file */
 static bool control_by_name; /* so a restarted node may have another socket */
 static struct prober prober;
+static struct dialog dialog;
 
 bool
 machine_configure (char error[1024])
@@ -71,8 +73,8 @@ machine_node (struct node_status *status)
   json_t *node = NULL;
   char error[1024];
 
-  trouble.status =
-      node_ask (here.options.volume, control, &node, &facts, trouble.text);
+  trouble.status = node_follow (&dialog, here.options.volume, control, &node,
+                                &facts, trouble.text);
   if (facts.presence == TL_NODE_ABSENT)
     look_for_node (&facts);
   else if (node && in_force_loaded (control, node) != here.settings.loaded)
@@ -145,8 +147,8 @@ machine_running_nodes (struct node_status *status, struct others *others)
             add_running (others, &list.all[i]);
   volume_list_clear (&list);
   if (known)
-    node_ask (here.options.volume, here.settings.config.control, &node, &facts,
-              error);
+    node_follow (&dialog, here.options.volume, here.settings.config.control,
+                 &node, &facts, error);
   node_status_parse (node, status);
   json_decref (node);
   if (!status->answers)
@@ -171,20 +173,20 @@ encode (struct tl_agent_report *report)
 void
 machine_report (struct tl_agent_report *report)
 {
-  char path[CONTROL_PATH_SIZE], error[1024];
-  json_t *request, *answer = NULL;
+  json_t *json;
 
   prober_report (&prober, &report->probes);
   historian_report (report);
-  request =
-      json_pack ("{s:s, s:o}", "command", "report", "report", encode (report));
+  json = encode (report);
+  dialog_report (&dialog, here.options.control, here.options.volume, json);
+  json_decref (json);
   json_decref (report->events);
-  if (volume_socket (here.options.control, here.options.volume, path, error,
-                     sizeof error) == TL_DONE)
-    control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,
-                 sizeof error);
-  json_decref (answer);
-  json_decref (request);
+}
+
+void
+node_close (void)
+{
+  dialog_close (&dialog);
 }
 
 bool

@@ -108,6 +108,7 @@ attach_run_agent (struct agent *agent)
     }
   }
   stand_in_stop (watch.stand_in);
+  dialog_close (&watch.dialog);
   kernel_close (&watch.kernel);
   if (agent->fd != -1)
     close (agent->fd);

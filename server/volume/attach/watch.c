@@ -35,11 +35,12 @@ agent_log (enum tl_level level, const struct agent *agent, const char *format,
 
 /* The node's object, NULL with one line in WHY. */
 static json_t *
-ask_node (const struct agent *agent, char *why, size_t size)
+ask_node (struct watch *watch, char *why, size_t size)
 {
   json_t *node;
 
-  status_ask (agent->control, NULL, NULL, ANSWER_TIME, &node, why, size);
+  dialog_status (&watch->dialog, watch->agent->control, NULL, ANSWER_TIME,
+                 &node, why, size);
   return node;
 }
 
@@ -161,7 +162,7 @@ may_have (struct watch *watch, const struct export *fresh, const char *socket,
 {
   const struct agent *agent = watch->agent;
   int64_t process = control_process (agent->control);
-  json_t *node = ask_node (agent, why, size);
+  json_t *node = ask_node (watch, why, size);
   struct volume_status is = volume_status_of (node);
   bool ok;
 
@@ -310,7 +311,7 @@ int
 watch_look (struct watch *watch)
 {
   char why[512];
-  json_t *node = ask_node (watch->agent, why, sizeof why);
+  json_t *node = ask_node (watch, why, sizeof why);
   struct volume_status is = volume_status_of (node);
   int status = node ? judge (watch, &is) : -1;
 

@@ -4,12 +4,14 @@
 
 #include "attach/agent.h"
 #include "lib/log.h"
+#include "query/dialog.h"
 
 enum link { LINK_UP, LINK_UNKNOWN, LINK_DOWN };
 
 /* What the loop keeps. */
 struct watch {
   struct agent *agent;
+  struct dialog dialog;
   bool ublk;
   struct kernel kernel; /* unless it is a ublk device */
   pid_t stand_in;       /* fails the requests of a ublk device; or 0 */

@@ -1,5 +1,5 @@
 #include "facts.h"
-#include "query/status.h"
+#include "query/dialog.h"
 #include "query/volume.h"
 
 #include "state/mark.h"
@@ -253,15 +253,12 @@ version_of_status (const json_t *node, bool peer)
   return json_string_value (version) ?: "unknown";
 }
 
-int
-node_ask (const char *volume, const char *control, json_t **node,
-          struct tl_node_facts *facts, char error[1024])
+static int
+take_answer (int status, const json_t *node, const char *control,
+             struct tl_node_facts *facts)
 {
-  int status = status_ask (control, volume, NULL, CONTROL_ASK_TIMEOUT, node,
-                           error, 1024);
-
   if (status == TL_DONE)
-    facts_of_status (*node, facts);
+    facts_of_status (node, facts);
   else
     *facts = (struct tl_node_facts){
         .presence = status == TL_UNREACHABLE &&
@@ -269,4 +266,24 @@ node_ask (const char *volume, const char *control, json_t **node,
                         ? TL_NODE_ABSENT
                         : TL_NODE_SILENT};
   return status;
+}
+
+int
+node_ask (const char *volume, const char *control, json_t **node,
+          struct tl_node_facts *facts, char error[1024])
+{
+  int status = status_ask (control, volume, NULL, CONTROL_ASK_TIMEOUT, node,
+                           error, 1024);
+
+  return take_answer (status, *node, control, facts);
+}
+
+int
+node_follow (struct dialog *dialog, const char *volume, const char *control,
+             json_t **node, struct tl_node_facts *facts, char error[1024])
+{
+  int status = dialog_status (dialog, control, volume, CONTROL_ASK_TIMEOUT,
+                              node, error, 1024);
+
+  return take_answer (status, *node, control, facts);
 }

@@ -82,4 +82,9 @@ const char *version_of_status (const json_t *node, bool peer);
 int node_ask (const char *volume, const char *control, json_t **node,
               struct tl_node_facts *facts, char error[1024]);
 
+/* The same through DIALOG; see query/dialog.h. */
+struct dialog;
+int node_follow (struct dialog *dialog, const char *volume, const char *control,
+                 json_t **node, struct tl_node_facts *facts, char error[1024]);
+
 #endif
