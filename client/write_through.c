@@ -45,6 +45,7 @@ file_request (const struct request *r)
                                geteuid () == 0 ? "" : "; run this as root");
   if (fd != -1)
     close (fd);
+  request_wake (r->volume);
   return status;
 }
 

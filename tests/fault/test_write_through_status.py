@@ -1,5 +1,11 @@
 """twinlog write-through, and the status and verdicts on both machines."""
 
+import re
+import select
+import socket
+import time
+from pathlib import Path
+
 from lib import agents, pair
 from lib.pair import DONE, FAILED, TIMED_OUT, UNREACHABLE, USAGE, check, equal
 from lib.verdicts import prepared, run_check, verdict
@@ -21,6 +27,28 @@ def says(machine, command, status, *words):
     return text
 
 
+def wakes_the_agent(machine):
+    """The test listens in the place of the stopped agent."""
+    path = machine.root / agents.SOCKET
+    path.unlink()
+    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as agent:
+        agent.bind(str(path))
+        agent.listen()
+        machine.program('twinlog', 'write-through', 'slog0', 'off',
+                        '--timeout', '0', expect=None)
+        check(select.select([agent], [], [], 0)[0], 'the command connects')
+
+
+def sleeps(machine):
+    """Does the agent sleep for longer than two checks of a pool's health?"""
+    def switches():
+        status = Path(f'/proc/{machine.agent.pid}/status').read_text()
+        return re.findall(r'ctxt_switches.*', status)
+    before = switches()
+    time.sleep(0.5)
+    return switches() == before
+
+
 def reaches(machine, state):
     says(machine, f'wait slog0 --for {state} --timeout 70', DONE)
 
@@ -29,6 +57,7 @@ def test_requests():
     site = prepared().start()
     a, b = site.nodes
     reaches(b, 'WriteBack')
+    pair.wait_for(lambda: sleeps(b), 'the standby sleeps', 3 * agents.WAIT)
     check('write-through' not in says(a, 'status slog0', DONE), 'a line')
 
     a.write('bin/zfs', LOCKED)
@@ -70,6 +99,7 @@ def test_requests():
     pair.wait_for((a.root / 'asked').exists, 'a zfs get', agents.WAIT)
     says(a, 'wait slog0 --for WriteBack --timeout 3', TIMED_OUT)
     a.stop_agent()
+    wakes_the_agent(a)
     a.write('bin/zfs', agents.ZFS)
     (a.root / 'fail-online').unlink()
     a.follow()

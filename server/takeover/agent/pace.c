@@ -13,10 +13,8 @@ static bool
 has_changed (const struct watcher *w)
 {
   const struct agent *a = w->a;
-  uint64_t request = machine_write_through_request ();
 
-  if (request != w->changer.request ||
-      (a->facts.host.busy && !machine_is_locked (VOLUME_LOCK)))
+  if (a->facts.host.busy && !machine_is_locked (VOLUME_LOCK))
     return true;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->pool_facts[p].place == TL_POOL_HERE) {
@@ -26,6 +24,18 @@ has_changed (const struct watcher *w)
         return true;
     }
   return false;
+}
+
+/* A worker's end is an event, and a standby has no such facts. */
+static bool
+must_glance (const struct watcher *w)
+{
+  const struct agent *a = w->a;
+  bool has_pool = false;
+
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    has_pool = has_pool || a->pool_facts[p].place == TL_POOL_HERE;
+  return !w->worker.job.id && (a->facts.host.busy || has_pool);
 }
 
 /* Does a rule act once a fault has lasted long enough? */
@@ -62,9 +72,10 @@ void
 await_turn (struct watcher *w, struct tl_decision decision)
 {
   int64_t at = turn_at (w, decision), left;
+  int64_t most = must_glance (w) ? GLANCE : INT32_MAX;
 
   w->woken = false;
   while (!w->woken && (left = at - machine_now ()) > 0)
-    w->woken = machine_await ((int)earlier (left, GLANCE)) ||
-               (left > GLANCE && !w->worker.job.id && has_changed (w));
+    w->woken = machine_await ((int)earlier (left, most)) ||
+               (left > most && has_changed (w));
 }

@@ -49,6 +49,15 @@ request_socket (const char *volume, bool binds)
   return fd;
 }
 
+void
+request_wake (const char *volume)
+{
+  int fd = request_socket (volume, false);
+
+  if (fd != -1)
+    close (fd);
+}
+
 bool
 request_write (int fd, json_t *message)
 {

@@ -20,6 +20,9 @@ extern const char *const request_words[REQUEST_KINDS];
  */
 int request_socket (const char *volume, bool binds);
 
+/* Have the agent take a turn now, and not only within a second. */
+void request_wake (const char *volume);
+
 /* The connection that carries the request, or -1 with errno. */
 int request_send (const char *volume, enum request_kind kind, uint64_t pool);
 int request_maintenance (const char *volume, uint64_t seconds);
