@@ -261,7 +261,7 @@ void maintenance_look (struct watcher *w);
 void maintenance_hear (struct agent *a);
 void maintenance_report (const struct agent *a, struct tl_agent_report *report);
 
-/* ---- hang.c and hang_report.c ---- */
+/* ---- hang.c, hang_devices.c and hang_report.c ---- */
 
 /* Take on-hang= and hang-timeout= from the node's status. */
 void hang_configure (struct agent *a);

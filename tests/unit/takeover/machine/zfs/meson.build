@@ -1,4 +1,5 @@
 foreach name : ['listing']
   unit_programs += {'machine-zfs-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, machine_dep])}
+    'test_' + name + '.c',
+    dependencies: [unit_dep, agent_dep, machine_dep])}
 endforeach

@@ -1,4 +1,5 @@
 /* The readers of pools and datasets in server/takeover/machine. */
+#include "agent/watcher.h"
 #include "unit.h"
 
 #include "machine/zfs/listing.h"
@@ -146,4 +147,33 @@ START_TEST (recorded_pools)
 }
 END_TEST
 
-UNIT_MAIN ("listing", every_kind, cut_anywhere, dataset_table, recorded_pools)
+/* A transaction group waits for a spare in use, but not for an idle one. */
+START_TEST (spare_in_use)
+{
+  struct pool_devices all;
+  struct listing listing;
+
+  listing_parse (strdup ("  pool: tank\n"
+                         "config:\n\n"
+                         "\tNAME            STATE     READ WRITE CKSUM\n"
+                         "\ttank            DEGRADED     0     0     0\n"
+                         "\t  spare-0       DEGRADED     0     0     0\n"
+                         "\t    /dev/a      FAULTED      0     0     0\n"
+                         "\t    /dev/b      ONLINE       0     0     0\n"
+                         "\tspares\n"
+                         "\t  /dev/b        INUSE     currently in use\n"
+                         "\t  /dev/c        AVAIL\n\n"),
+                 &listing);
+  all = hang_devices (&listing);
+  ck_assert (all.n_pools == 1 && all.pools[0].devices.n == 3);
+  ck_assert_str_eq (all.devices[1].path, "/dev/b");
+  ck_assert (all.devices[1].needed);
+  ck_assert (!all.devices[0].needed && !all.devices[2].needed);
+  free (all.pools);
+  free (all.devices);
+  listing_clear (&listing);
+}
+END_TEST
+
+UNIT_MAIN ("listing", every_kind, spare_in_use, cut_anywhere, dataset_table,
+           recorded_pools)
