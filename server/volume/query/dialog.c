@@ -1,4 +1,5 @@
 #include "query/dialog.h"
+#include "file/file.h"
 #include "lib/changes.h"
 #include "lib/clock.h"
 #include "lib/exit.h"
@@ -30,6 +31,21 @@ dialog_close (struct dialog *d)
   forget (d);
 }
 
+/* As a new connection would find it: not through another user's link. */
+static bool
+find_socket (const char *path, struct stat *socket)
+{
+  struct tl_held held;
+  char why[TL_WHY];
+  bool found;
+
+  if (tl_file_socket (&held, path, why) == -1)
+    return false;
+  found = fstat (held.fd, socket) == 0;
+  close (held.fd);
+  return found;
+}
+
 /* A fork must not read its parent's replies, and may have reused the
  * descriptor's number.  A path that was removed or replaced no longer names the
  * connected node.
@@ -43,7 +59,7 @@ keep_connected (struct dialog *d, const struct call *call)
 
   if (d->owner != self)
     forget (d);
-  if (stat (call->path, &socket) == 0 && d->owner &&
+  if (find_socket (call->path, &socket) && d->owner &&
       socket.st_dev == d->socket.st_dev && socket.st_ino == d->socket.st_ino)
     return TL_DONE;
   dialog_close (d);

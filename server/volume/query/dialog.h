@@ -29,7 +29,8 @@ int dialog_status (struct dialog *dialog, const char *control,
 int dialog_report (struct dialog *dialog, const char *control,
                    const char *volume, json_t *report);
 
-/* A fork that lives long calls this, so that the node sees the connection end.
+/* A fork that lives long calls this before it closes or reuses descriptors, so
+ * that the node sees the connection end.
  */
 void dialog_close (struct dialog *dialog);
 

@@ -246,8 +246,29 @@ START_TEST (timeout_fork_and_new_socket_end_a_connection)
 }
 END_TEST
 
+START_TEST (link_of_another_user_ends_a_connection)
+{
+  struct step script[] = {{true, ASK, WHOLE ("a")}, {0}};
+  char moved[PATH_MAX], error[256];
+  json_t *status;
+
+  begin (script);
+  ck_assert (has_role ("a", FOR_EVER));
+  end ();
+  snprintf (moved, sizeof moved, "%s/moved", unit_scratch);
+  ck_assert (rename (address.sun_path, moved) == 0);
+  ck_assert (symlink (moved, address.sun_path) == 0);
+  if (lchown (address.sun_path, 4243, 4243) == -1)
+    return; /* only root can give it away */
+  ck_assert_int_eq (dialog_status (&dialog, address.sun_path, "v", 1, &status,
+                                   error, sizeof error),
+                    TL_UNREACHABLE);
+}
+END_TEST
+
 UNIT_MAIN ("dialog", changes_turn_one_value_into_the_other,
            long_key_is_not_repeated, changes_that_do_not_fit_leave_nothing,
            one_connection_carries_changes_until_it_is_dismissed,
            earlier_node_gets_whole_requests,
-           timeout_fork_and_new_socket_end_a_connection)
+           timeout_fork_and_new_socket_end_a_connection,
+           link_of_another_user_ends_a_connection)
