@@ -1,6 +1,6 @@
 #include "arguments.h"
 #include "names.h"
-#include "query/dialog.h"
+#include "query/status.h"
 
 #include "lib/exit.h"
 
@@ -53,27 +53,6 @@ option_name (enum option option)
   return option_table[option].name;
 }
 
-static int
-explain (const struct arguments *arguments, int status, char *error,
-         size_t error_size)
-{
-  if (status == TL_UNREACHABLE && !arguments->given[OPTION_CONTROL])
-    names_explain (arguments->volume, error, error_size);
-  return status;
-}
-
-int
-command_follow_status (const struct arguments *arguments, json_t **node,
-                       char *error, size_t error_size)
-{
-  static struct dialog dialog;
-  int status = dialog_status (&dialog, arguments->value[OPTION_CONTROL],
-                              arguments->volume, CONTROL_ASK_TIMEOUT, node,
-                              error, error_size);
-
-  return explain (arguments, status, error, error_size);
-}
-
 int
 command_ask_status (const struct arguments *arguments, unsigned timeout,
                     json_t **node, char *error, size_t error_size)
@@ -89,5 +68,7 @@ command_ask_with (const struct arguments *arguments, const char *option,
   int status = status_ask (arguments->value[OPTION_CONTROL], arguments->volume,
                            option, timeout, node, error, error_size);
 
-  return explain (arguments, status, error, error_size);
+  if (status == TL_UNREACHABLE && !arguments->given[OPTION_CONTROL])
+    names_explain (arguments->volume, error, error_size);
+  return status;
 }

@@ -82,14 +82,8 @@ const char *option_name (enum option option);
 int command_ask_status (const struct arguments *arguments, unsigned timeout,
                         json_t **node, char *error, size_t error_size);
 
-/* The same within CONTROL_ASK_TIMEOUT, for a command that asks often.  The
- * caller must not modify *NODE.
- */
-int command_follow_status (const struct arguments *arguments, json_t **node,
-                           char *error, size_t error_size);
-
-/* As command_ask_status, with this OPTION of the request, such as "histograms",
- * unless it is NULL or the node's release does not have it.
+/* The same, with this OPTION of the request, such as "histograms", unless it is
+ * NULL or the node's release does not have it.
  */
 int command_ask_with (const struct arguments *arguments, const char *option,
                       unsigned timeout, json_t **node, char *error,

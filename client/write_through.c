@@ -123,8 +123,8 @@ await_result (const struct arguments *arguments, struct request *r)
   for (;; wake_for_node (arguments->value[OPTION_CONTROL], arguments->volume,
                          WAKE_PATIENCE)) {
     json_t *node = NULL;
-    int status =
-        command_follow_status (arguments, &node, r->why, sizeof r->why);
+    int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node,
+                                     r->why, sizeof r->why);
     int64_t now = clock_milliseconds ();
     bool cut_off = status != TL_DONE || is_cut_off (r, node);
 
@@ -155,7 +155,8 @@ static int
 find_volume (const struct arguments *arguments, struct request *r)
 {
   json_t *node = NULL;
-  int status = command_follow_status (arguments, &node, r->why, sizeof r->why);
+  int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node,
+                                   r->why, sizeof r->why);
   struct takeover_status is = takeover_status_of (node);
 
   snprintf (r->volume, sizeof r->volume, "%s",

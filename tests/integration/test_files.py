@@ -179,6 +179,12 @@ def test_group_looks():
     node.says('recreated')
     fails([*member, *twinlog, 'status'], pair.DONE, [])
 
+    # The agents' lasting connections leave room for who looks.
+    lasting = [socket.socket(socket.AF_UNIX) for _ in range(16)]
+    for control in lasting:
+        control.connect(node.control)
+    fails([*member, *twinlog, 'status'], pair.DONE, [])
+
     # However many look, there is room for who acts.
     idle = [socket.socket(socket.AF_UNIX) for _ in range(40)]
     os.setegid(GROUP)

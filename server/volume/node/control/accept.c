@@ -37,15 +37,17 @@ tl_control_seat (struct tl_control_client *client, int fd, bool looks)
     turn_away (fd, TL_FAILED, TOO_MANY);
 }
 
-/* A free one of the first PLACES, or else that of the longest idle client.  One
- * that only LOOKS displaces no operator.  NULL: there is none.
+/* A free place, or else that of the longest idle client.  One that only LOOKS
+ * displaces no operator, and uses the last places: the agents' lasting
+ * connections take the first.  NULL: there is none.
  */
 static struct tl_control_client *
-find_place (struct tl_node *node, unsigned places, bool looks)
+find_place (struct tl_node *node, bool looks)
 {
+  unsigned first = looks ? TL_CONTROL_CLIENTS - TL_CONTROL_LOOKERS : 0;
   struct tl_control_client *idle = NULL;
 
-  for (unsigned i = 0; i < places; i++) {
+  for (unsigned i = first; i < TL_CONTROL_CLIENTS; i++) {
     struct tl_control_client *client = &node->control_clients[i];
 
     if (!client->used)
@@ -62,7 +64,6 @@ accept_client (struct tl_node *node, int fd)
 {
   struct tl_control_client *client;
   enum tl_may may = tl_who_may (fd, &node->config);
-  unsigned places = may == TL_MAY_ACT ? TL_CONTROL_CLIENTS : TL_CONTROL_LOOKERS;
 
   if (may == TL_MAY_NOTHING) {
     turn_away (fd, TL_REFUSED,
@@ -70,7 +71,7 @@ accept_client (struct tl_node *node, int fd)
                "may use the control socket");
     return;
   }
-  client = find_place (node, places, may == TL_MAY_LOOK);
+  client = find_place (node, may == TL_MAY_LOOK);
   if (!client)
     turn_away (fd, TL_FAILED, TOO_MANY);
   else if (client->used) {
