@@ -137,6 +137,7 @@ def plugs(commit):
     restart_node(service)
     b.run(f'twinlog check {storage.VOLUME}')
     service.pull_the_plug('a power cut after the upgrade')
+    service.restart_standby()  # until then, the log is offline
     check(storage.pool_is_healthy(a), 'the pool is healthy')
 
 
