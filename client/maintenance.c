@@ -25,11 +25,11 @@ parse_duration (const char *text, uint64_t *seconds)
 {
   uint64_t time = 0; /* microseconds */
   bool valid = strcmp (text, "off") == 0 ||
-               (tl_typed_option_seconds (&time, text, 1000 * TL_SECOND_MS,
+               (tl_typed_option_seconds (&time, text, TL_TYPED_SECOND,
                                          1000 * TL_MAINTENANCE_MOST) &&
                 isalpha ((unsigned char)text[strlen (text) - 1]));
 
-  *seconds = time / (1000 * TL_SECOND_MS);
+  *seconds = time / TL_TYPED_SECOND;
   return valid;
 }
 
@@ -149,7 +149,6 @@ give_order (const char *volume, uint64_t seconds)
 static bool
 is_settled (const struct takeover_status *is, uint64_t number)
 {
-
   if (is->own.order.number != number)
     return is->own.order.number > number;
   if (!is->volume.facts.connected || is_earlier (&is->peer))
