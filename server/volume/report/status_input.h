@@ -11,8 +11,8 @@
 
 /* An agent's report, as a node holds it. */
 struct held_report {
-  json_t *json; /* NULL: none */
-  uint64_t age; /* milliseconds; very old without a report */
+  json_t *json; /* NULL: none, and the rest means nothing */
+  uint64_t age; /* milliseconds */
   bool current; /* it is not from an earlier connection */
 };
 

@@ -58,8 +58,7 @@ aged (json_t *machine, uint64_t age)
 static struct held_report
 held (json_t *report, uint64_t age, bool current)
 {
-  return report ? (struct held_report){report, age / 1000, current}
-                : (struct held_report){.age = UINT64_MAX / 2};
+  return (struct held_report){report, age / 1000, current};
 }
 
 void
