@@ -300,7 +300,7 @@ inspector_report (const struct watcher *w, struct report_draft *draft)
       require_report (&in->own, &w->a->required, listener (w->a));
   if (w->a->facts.fence != TL_FENCE_OFF)
     state_findings (w, draft);
-  if (!w->surveyed)
+  if (!w->survey)
     report_found (draft, TL_FINDING_NOT_INSPECTED, "%s", "");
   report->inspection =
       in->result ? inspection_as_reported (in->result) : inspection_kept (w);

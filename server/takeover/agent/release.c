@@ -192,7 +192,7 @@ release_turn (struct watcher *w)
     pool->memory.peer_lacked_in = tl_takeover_peer_lacked_in (&a->facts, pool);
     due = due || (!known && pool->memory.peer_lacked_in);
   }
-  if (!due || a->facts.host.busy || !w->surveyed)
+  if (!due || a->facts.host.busy || !w->survey)
     return;
   w->release_at = w->now + AGAIN;
   note = load ();

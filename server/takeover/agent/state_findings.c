@@ -41,7 +41,7 @@ state_findings (const struct watcher *w, struct report_draft *draft)
 
   if (a->facts.host.busy)
     report_found (draft, TL_FINDING_BUSY, "%s", "");
-  else if (w->surveyed)
+  else if (w->survey)
     add_pool_state (w, draft);
   if (a->facts.node.role == TL_PRIMARY && a->facts.node.suspended)
     report_found (draft, TL_FINDING_SUSPENDED, "%s", "");

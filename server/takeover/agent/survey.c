@@ -46,7 +46,6 @@ take_listing (struct watcher *w, const struct survey *survey)
 {
   struct agent *a = w->a;
 
-  w->surveyed = true;
   w->listing = survey->listing;
   w->hangs.devices = survey->devices;
   write_through_take_survey (w, survey->unrestored);
@@ -160,7 +159,7 @@ survey_turn (struct watcher *w)
   const struct tl_takeover *t = &w->a->facts;
   bool awaits_pool = t->node.role == TL_PRIMARY && t->n_pools == 0;
   bool takes_over = t->node.role == TL_PRIMARY && !t->node.suspended &&
-                    !w->turn->tried && w->surveyed;
+                    !w->turn->tried && w->survey;
   struct survey_input input;
 
   w->survey_stale = w->survey_stale || t->host.busy;
@@ -170,7 +169,7 @@ survey_turn (struct watcher *w)
       may_be_promoted (w) || !is_due (w))
     return;
   w->survey_at =
-      w->now + (awaits_pool || !w->surveyed ? SURVEY_SOON / 3 : SURVEY_EVERY);
+      w->now + (awaits_pool || !w->survey ? SURVEY_SOON / 3 : SURVEY_EVERY);
   w->scan_wanted = w->scan_wanted || w->now >= w->scanned_at + SCAN_EVERY ||
                    lacks_vdev (w->a);
   w->survey_stale = false;

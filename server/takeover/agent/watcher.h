@@ -149,8 +149,7 @@ struct watcher {
   int64_t served_at; /* the end of the last attempt that succeeded */
 
   struct work surveyor;
-  struct survey *survey; /* the last one that has listed the pools */
-  bool surveyed;         /* at least once */
+  struct survey *survey; /* the last one that has listed the pools, or NULL */
   bool scan_wanted;
   bool luns_wanted;  /* look for new LUNs, if a disk is missing */
   bool survey_stale; /* an attempt ran beside it */
