@@ -16,14 +16,14 @@ struct comparison {
 static bool
 have_same_keys (json_t *was, json_t *is)
 {
-  void *old = json_object_iter (was), *new = json_object_iter (is);
+  void *old = json_object_iter (was), *now = json_object_iter (is);
 
-  while (old && new &&strcmp (json_object_iter_key (old),
-                              json_object_iter_key (new)) == 0) {
+  while (old && now &&
+         strcmp (json_object_iter_key (old), json_object_iter_key (now)) == 0) {
     old = json_object_iter_next (was, old);
-    new = json_object_iter_next (is, new);
+    now = json_object_iter_next (is, now);
   }
-  return json_is_object (was) && json_is_object (is) && !old && !new;
+  return json_is_object (was) && json_is_object (is) && !old && !now;
 }
 
 static void
@@ -53,12 +53,12 @@ compare (struct comparison *c, unsigned depth, json_t *was, json_t *is)
       add_change (c, depth, is);
     return;
   }
-  for (void *old = json_object_iter (was), *new = json_object_iter (is); new;
+  for (void *old = json_object_iter (was), *now = json_object_iter (is); now;
        old = json_object_iter_next (was, old),
-            new = json_object_iter_next (is, new)) {
-    c->keys[depth] = json_object_iter_key (new);
+            now = json_object_iter_next (is, now)) {
+    c->keys[depth] = json_object_iter_key (now);
     compare (c, depth + 1, json_object_iter_value (old),
-             json_object_iter_value (new));
+             json_object_iter_value (now));
   }
 }
 /* NOLINTEND(misc-no-recursion) */

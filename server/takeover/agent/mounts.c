@@ -239,7 +239,6 @@ serves (const struct watcher *w)
 bool
 mounts_turn (struct watcher *w)
 {
-
   struct peer_notes notes = notes_of (report_of_peer (w->a));
   struct noter *n = &w->noter;
   enum tl_fact changed = serves (w) ? machine_mounts_changed () : TL_UNKNOWN;

@@ -52,7 +52,6 @@ struct pass {
 static const struct left_dataset *
 find (const struct unreplayed *left, const struct dataset *dataset)
 {
-
   for (unsigned i = 0; i < left->n; i++)
     if (strcmp (left->at[i].guid, dataset->guid) == 0)
       return &left->at[i];
@@ -247,7 +246,6 @@ look_at_imports (struct watcher *w)
 void
 replay_turn (struct watcher *w, bool idle)
 {
-
   const struct tl_takeover *t = &w->a->facts;
   struct replayer *r = &w->replayer;
   struct replay_input input = {0};

@@ -155,7 +155,6 @@ survey_soon (struct watcher *w, enum survey_depth depth)
 void
 survey_turn (struct watcher *w)
 {
-
   const struct tl_takeover *t = &w->a->facts;
   bool awaits_pool = t->node.role == TL_PRIMARY && t->n_pools == 0;
   bool takes_over = t->node.role == TL_PRIMARY && !t->node.suspended &&

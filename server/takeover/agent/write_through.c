@@ -161,7 +161,6 @@ look_at_requests (struct watcher *w)
 void
 write_through_turn (struct watcher *w, bool idle)
 {
-
   struct changer *c = &w->changer;
   struct tl_takeover facts = w->a->facts;
   enum tl_cause cause = c->rules.cause;

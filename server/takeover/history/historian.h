@@ -22,8 +22,9 @@ void historian_start (const struct historian_order *order);
 /* For the watcher.  These only use memory. */
 void historian_note_stop (void); /* in its handler of SIGTERM */
 void historian_note_turn (void);
-void
-historian_report (struct tl_agent_report *report); /* EVENTS is to be freed */
+
+/* The caller frees EVENTS of the REPORT. */
+void historian_report (struct tl_agent_report *report);
 
 /* For the historian: the OFFER for those reports, which is used up. */
 void historian_publish (json_t *offer, const char *node);

@@ -36,8 +36,8 @@ struct tl_reported_pool {
   uint64_t guid, layout;
   const char *name, *health;
   enum tl_pool_place place; /* in doubt it is here */
-  const char
-      *place_word; /* when it is decoded: a later release may have more */
+  /* Set when it is decoded: a later release may have more places. */
+  const char *place_word;
   bool suspended;
   bool marked; /* these two: as in struct tl_pool_memory */
   uint64_t imported_txg;

@@ -164,9 +164,8 @@ struct tl_memory {
   struct tl_turn turn;
   struct tl_way way;
   struct tl_maintenance maintenance; /* also for the sentinel */
-  uint64_t
-      started_at; /* the machine's uptime at the agent's start; 0: unknown */
-  uint64_t reset; /* T15: the number of its announcement; 0: none */
+  uint64_t started_at; /* the uptime at the agent's start; 0: unknown */
+  uint64_t reset;      /* T15: the number of its announcement; 0: none */
 
   /* F7: tl_takeover_stays_admitted, from before the attempt's fence. */
   bool admitted;
