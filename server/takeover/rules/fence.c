@@ -129,8 +129,7 @@ suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static bool
 may_be_undone (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
-  return t->memory.admitted && t->task.power != TL_POWER_OFF &&
-         !t->progress.powered_off &&
+  return t->memory.admitted && !peer_is_off (t) &&
          !(label_vouches (pool) && takeover_has_last_export (pool));
 }
 

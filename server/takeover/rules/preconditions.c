@@ -24,12 +24,6 @@ is_giving (const struct tl_takeover *t)
 }
 
 static bool
-is_off (const struct tl_takeover *t)
-{
-  return t->task.power == TL_POWER_OFF || t->progress.powered_off;
-}
-
-static bool
 has_exported_all (const struct tl_takeover *t)
 {
   bool all = true;
@@ -45,7 +39,8 @@ check_import (const struct tl_takeover *t, struct tl_decision next)
 {
   const struct tl_pool_facts *pool = &t->pools[next.pool];
   bool reserves = t->fence == TL_FENCE_RESERVATION;
-  bool peer_lacks = is_off (t) || t->memory.powered_off_in == t->node.view ||
+  bool peer_lacks = peer_is_off (t) ||
+                    t->memory.powered_off_in == t->node.view ||
                     tl_takeover_peer_has (t, pool) == TL_NO;
 
   ASSERT (t->node.role == TL_PRIMARY && t->progress.log_read);
@@ -124,7 +119,7 @@ check_step (const struct tl_takeover *t, struct tl_decision next)
     ASSERT (node->role == TL_PRIMARY && node->peer_stopped);
     return NULL;
   case TL_STEP_PROMOTE_FENCED:
-    ASSERT (node->role != TL_PRIMARY && is_off (t));
+    ASSERT (node->role != TL_PRIMARY && peer_is_off (t));
     return NULL;
   case TL_STEP_PROMOTE_RESTORED:
     ASSERT (node->role != TL_PRIMARY && node->restored_lossless);

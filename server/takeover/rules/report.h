@@ -228,6 +228,16 @@ struct tl_agent_report {
   uint64_t spares[TL_REPORTED_SPARES];
 };
 
+/* Has its machine a pool of the volume, or is it importing one? */
+static inline bool
+report_has_pool (const struct tl_agent_report *report)
+{
+  for (unsigned p = 0; p < report->n_pools; p++)
+    if (report->pools[p].place != TL_POOL_AWAY)
+      return true;
+  return false;
+}
+
 /* The peer's last report, which the node keeps after a disconnect. */
 struct tl_peer_seen {
   struct tl_agent_report report;

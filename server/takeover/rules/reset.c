@@ -94,10 +94,9 @@ static bool
 peer_may_be_ousted (const struct tl_takeover *t)
 {
   const struct tl_agent_report *report = &t->peer.report;
-  bool may = !t->peer.current || report->view != t->node.view;
+  bool may = !t->peer.current || report->view != t->node.view ||
+             report_has_pool (report);
 
-  for (unsigned p = 0; p < report->n_pools; p++)
-    may = may || report->pools[p].place != TL_POOL_AWAY;
   return may && t->peer.takes_over && t->node.connected &&
          !peer_serves (&t->node);
 }

@@ -31,6 +31,13 @@ find_import (const struct tl_imports *imports, uint64_t guid)
   return NULL;
 }
 
+/* By --fenced, or since this attempt has powered the other machine off. */
+static inline bool
+peer_is_off (const struct tl_takeover *t)
+{
+  return t->task.power == TL_POWER_OFF || t->progress.powered_off;
+}
+
 /* W3: the volume holds no write that a pool needs. */
 static inline bool
 is_marked (const struct tl_node_facts *node)

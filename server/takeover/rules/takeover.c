@@ -168,7 +168,7 @@ peer_still_imports (const struct tl_takeover *t,
 static struct tl_decision
 get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
-  bool off = t->task.power == TL_POWER_OFF || t->progress.powered_off;
+  bool off = peer_is_off (t);
   enum tl_reason reason;
 
   if (pool->place == TL_POOL_IMPORTING)
@@ -338,7 +338,7 @@ get_role (const struct tl_takeover *t)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
   if (done->promoted)
     return decide (TL_STEP_WAIT, TL_BECAUSE_NOT_PRIMARY);
-  if (t->task.power == TL_POWER_OFF || done->powered_off)
+  if (peer_is_off (t))
     return decide (TL_STEP_PROMOTE_FENCED, TL_BECAUSE_PRIMARY_LOST);
   if (t->task.power == TL_POWER_COMMAND && !node->may_promote &&
       node->may_promote_fenced)

@@ -2,15 +2,6 @@
 
 #define STANDS_STILL (10 * TL_SECOND_MS) /* a pool may be beginning to hang */
 
-bool
-report_has_pool (const struct tl_agent_report *report)
-{
-  for (unsigned p = 0; p < report->n_pools; p++)
-    if (report->pools[p].place != TL_POOL_AWAY)
-      return true;
-  return false;
-}
-
 uint64_t
 report_maintenance_left (const struct tl_agent_report *report)
 {

@@ -26,9 +26,6 @@ report_is_fresh (const struct tl_agent_report *report)
   return report->current && report->age < TL_REPORT_VALID;
 }
 
-/* Has its machine a pool of the volume, or is it importing one? */
-bool report_has_pool (const struct tl_agent_report *report);
-
 /* The time that remains of the maintenance now; 0 unless the report is fresh.
  */
 uint64_t report_maintenance_left (const struct tl_agent_report *report);
