@@ -12,15 +12,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/mount.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mount.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -286,16 +287,19 @@ scratch_prepare (struct scratch *s)
   return status ?: examine (s);
 }
 
-/* Only ZFS's programs obey canmount and mountpoint; the kernel does not. */
+/* Only ZFS's programs obey canmount and mountpoint; the kernel does not.
+ * glibc has no functions for these calls before 2.36.
+ */
 static int
 mount_detached (struct scratch *s)
 {
-  int context = fsopen ("zfs", FSOPEN_CLOEXEC);
+  int context = (int)syscall (SYS_fsopen, "zfs", FSOPEN_CLOEXEC);
 
   if (context != -1 &&
-      fsconfig (context, FSCONFIG_SET_STRING, "source", s->name, 0) == 0 &&
-      fsconfig (context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
-    s->root = fsmount (context, FSMOUNT_CLOEXEC, 0);
+      syscall (SYS_fsconfig, context, FSCONFIG_SET_STRING, "source", s->name,
+               0) == 0 &&
+      syscall (SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+    s->root = (int)syscall (SYS_fsmount, context, FSMOUNT_CLOEXEC, 0);
   if (s->root == -1)
     command_complain (0, "cannot mount %s: %m", s->name);
   if (context != -1)

@@ -1,4 +1,4 @@
-"""What the static libraries define, and what they call."""
+"""What the libraries and programs define, and what they call."""
 
 import json
 import re
@@ -11,6 +11,7 @@ PURE = re.compile(
     r'_GLOBAL.*|__(ctype|errno|stack|isoc.._str|v?snprintf|mem|str).*|XXH.*|'
     r'json_(?!load_file|(load|dump)fd?$|dump_file).*|mem.*|str.*|'
     r'stpcpy|bcmp|v?snprintf|calloc|reallocarray|free|gmtime_r|perror|exit')
+OLDEST_GLIBC = 34  # of 2.34
 
 
 def symbols(file):
@@ -79,11 +80,15 @@ def test_commands_have_no_node():
                     or each.startswith('uv_')}, set(), f'the node in {name}')
 
 
+def targets():
+    return json.loads(
+        Path(pair.BUILD, 'meson-info/intro-targets.json').read_text())
+
+
 def test_unique():
     """If two libraries define a name, the linker silently takes the first."""
-    targets = Path(pair.BUILD, 'meson-info/intro-targets.json').read_text()
     owners = {}
-    for target in json.loads(targets):
+    for target in targets():
         file = Path(target['filename'][0])
         if file.suffix != '.a' or not file.exists() or Path(
                 target['defined_in']).is_relative_to(f'{pair.SOURCE}/tests'):
@@ -96,6 +101,30 @@ def test_unique():
                'names with two definitions')
 
 
+def glibc_symbols(file, option):
+    """The name and the minor version of each."""
+    return [(name, int(minor)) for name, minor in re.findall(
+        r'(?m)^(\w+)@+GLIBC_2\.(\d+)',
+        pair.run(['nm', '-DP', option, str(file)]).stdout)]
+
+
+def test_oldest_glibc():
+    """A later glibc gives some old functions a new version or a prefix."""
+    libraries = re.findall(r'\S*/(?:lib[cm]\.so\.6|ld[-6]\S+)', pair.run(
+        ['ldd', f'{pair.BUILD}/client/twinlog']).stdout)
+    old = {name for library in libraries
+           for name, minor in glibc_symbols(library, '--defined-only')
+           if minor <= OLDEST_GLIBC}
+    pair.check('fork' in old and 'fsopen' not in old, 'glibc was read')
+    calls = {(name.removeprefix('__isoc23_'), target['name'])
+             for target in targets() if target['installed']
+             and target['type'] != 'custom'
+             for name, minor in glibc_symbols(target['filename'][0], '-u')}
+    pair.check(('fork', 'twinlog') in calls, 'the programs were read')
+    pair.equal(sorted(call for call in calls if call[0] not in old), [],
+               f'calls that glibc 2.{OLDEST_GLIBC} lacks')
+
+
 if __name__ == '__main__':
     pair.main(test_agent_has_no_io, test_volume_alone,
-              test_commands_have_no_node, test_unique)
+              test_commands_have_no_node, test_unique, test_oldest_glibc)

@@ -12,9 +12,9 @@
 #define COMMAND_LIMIT 900000 /* milliseconds; each has a limit of its own */
 #define MOST_WORDS 12
 
-/* twinlog VERB VOLUME [FLAG], in ARGV, which is all NULL. */
+/* twinlog VERB VOLUME [FLAG], in ARGV, which has MOST_WORDS times NULL. */
 static struct run
-command (const char *verb, const char *flag, const char *argv[MOST_WORDS])
+command (const char *verb, const char *flag, const char **argv)
 {
   const struct options *o = &here.options;
   const char *program = getenv ("TWINLOG_COMMAND");
