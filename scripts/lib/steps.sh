@@ -26,6 +26,12 @@ vm_cache() {
   echo "${TWINLOG_VM_CACHE:-$caches/twinlog/vm}"
 }
 
+# Can tests/vm make its guests from this machine's programs and apt sources?
+hosts_guests() {
+  [ "$(uname -m)" = x86_64 ] &&
+    grep -qsxE 'VERSION_CODENAME=(bookworm|trixie)' /etc/os-release
+}
+
 # wait_until SECONDS COMMAND...: true as soon as COMMAND is, false at the end
 # of the time.
 wait_until() {
