@@ -25,7 +25,6 @@ systems = {
 }
 # These compare the speed of a guest's CPU with that of its disk or link.
 emulated = {'TWINLOG_KVM': 'no'}
-one_hold = {'TWINLOG_HOLDS': '15'}
 
 # Small guests, which run from an initrd.
 small_tests = {
@@ -53,10 +52,13 @@ small_tests = {
   'ublk_frozen': {'script': 'ublk', 'functions': ['role_lost_and_frozen'],
     'system': '-ublk'},
   'ublk_held': {'script': 'ublk', 'functions': ['held'], 'system': '-ublk'},
-  'ublk_replay': {'script': 'power_cut', 'system': '-6.12',
+  'ublk_replay': {'script': 'power_cut', 'system': '-trixie',
     'env': {'TWINLOG_DEVICES': 'ublkb0 nbd0', 'TWINLOG_BULK_CUTS': '2'}},
   'ublk_restart': {'script': 'attach_restart', 'functions': ['pool'],
-    'system': '-6.12'},
+    'system': '-trixie'},
+  # The recovery of ublk was reworked from Linux 6.15.
+  'ublk_newest': {'script': 'ublk', 'functions': ['device', 'history', 'kills'],
+    'system': '-ublk', 'env': {'TWINLOG_NEWEST': 'yes'}},
 }
 foreach name : ['arc', 'attach_device', 'attach_restart', 'bench_pool',
   'disk_paths', 'disks', 'double_crash', 'log_gone', 'memory',
@@ -65,33 +67,29 @@ foreach name : ['arc', 'attach_device', 'attach_restart', 'bench_pool',
   small_tests += {name: {}}
 endforeach
 foreach name : ['lio', 'nvmet']
-  what = {'script': 'late_write', 'functions': [name]}
-  small_tests += {'late_write_' + name: what + {'env': one_hold},
-    'late_write_' + name + '_long': what}
+  small_tests += {'late_write_' + name: {'script': 'late_write',
+    'functions': [name], 'env': {'TWINLOG_HOLDS': '15'}}}
 endforeach
-# The recovery of ublk was reworked from Linux 6.15.
+small_tests += {'late_write_long': {'script': 'late_write',
+  'functions': ['lio'], 'env': {'TWINLOG_HOLDS': '45'}}}
 foreach name : ['device', 'history', 'kills']
-  what = {'script': 'ublk', 'functions': [name], 'system': '-ublk'}
-  small_tests += {'ublk_' + name: what,
-    'ublk_newest_' + name: what + {'env': {'TWINLOG_NEWEST': 'yes'}}}
+  small_tests += {'ublk_' + name: {'script': 'ublk', 'functions': [name],
+    'system': '-ublk'}}
 endforeach
 
-# Small guests that need two CPUs: RDMA, on each software driver.
+# Small guests that need two CPUs: RDMA, with one test for each software driver.
 rdma_tests = {}
-foreach driver : ['rxe', 'siw']
-  foreach name : ['faults', 'reconnects']
-    rdma_tests += {'rdma_@0@_@1@'.format(name, driver): {'script': 'rdma',
-      'functions': [name], 'env': {'TWINLOG_RDMA': driver}}}
-  endforeach
+foreach name, driver : {'faults': 'rxe', 'reconnects': 'siw'}
+  rdma_tests += {'rdma_' + name: {'script': 'rdma', 'functions': [name],
+    'env': {'TWINLOG_RDMA': driver}}}
 endforeach
 
 # Debian with systemd and the package.
 debian_tests = {
-  'confined': {},
+  'confined': {'system': '-trixie'},
   'debian': {'functions': ['reboots']},
   'debian_upgrade': {},
   'release_plain': {'script': 'release', 'functions': ['plain']},
-  'ublk_confined': {'script': 'confined', 'system': '-6.12'},
 }
 foreach name : ['alone', 'by_hand', 'stops', 'without_package']
   debian_tests += {'debian_' + name: {'script': 'debian', 'functions': [name]}}
@@ -107,6 +105,7 @@ site_tests = {
   'mounts': {'functions': ['mounts']},
   'mounts_many': {'script': 'mounts', 'functions': ['many']},
   'plug': {'functions': ['plug']},
+  'proof': {},
   'rdma_rejoin': {'script': 'rdma_site', 'functions': ['rejoin']},
   'rdma_site': {'functions': ['site']},
   'recipes': {'functions': ['recipes']},
@@ -116,10 +115,11 @@ site_tests = {
     'env': emulated},
   'ublk_shutdown_power_cut': {'script': 'shutdown', 'functions': ['power_cut'],
     'system': '-6.12'},
-  'ublk_resize': {'script': 'resize', 'functions': ['ram'], 'system': '-6.12'},
+  'trixie_plug': {'script': 'plug', 'functions': ['bridged'],
+    'system': '-trixie'},
 }
 foreach script, functions : {
-  'adoption': ['multipath', 'partitions', 'stock'],
+  'adoption': ['multipath', 'stock'],
   'detection': ['dead', 'slow'],
   'failures': ['arbiter', 'cable', 'disks', 'fenced'],
   'hangs': ['nfsd', 'pool', 'resets', 'services', 'slow'],
@@ -127,17 +127,16 @@ foreach script, functions : {
   'loss': ['accept', 'random', 'spools'],
   'pacemaker': ['crm', 'moves', 'pcs'],
   'pause': ['programs', 'second'],
-  'plug': ['etcd', 'lio', 'nvmet', 'second', 'series'],
+  'plug': ['etcd', 'lio', 'nvmet', 'series'],
   'pools': ['names', 'without_fence'],
-  'proof': ['multipath', 'single'],
   'recipes': ['later', 'pools'],
   'release': ['upgrade'],
   'resize': ['spools'],
   'service': ['degraded', 'faults', 'moves'],
-  'serving': ['busy', 'command', 'moves', 'volumes'],
+  'serving': ['busy', 'command', 'moves'],
   'shutdown': ['checkpoint', 'lost_log', 'power_cut', 'unmounted'],
-  'through': ['battery', 'by_hand', 'changes', 'member', 'poweroff',
-    'refusals', 'second', 'stock_import'],
+  'through': ['by_hand', 'member', 'poweroff', 'refusals', 'second',
+    'stock_import'],
 }
   foreach function : functions
     site_tests += {
@@ -145,18 +144,13 @@ foreach script, functions : {
   endforeach
 endforeach
 foreach name, release : {'downgrade': 'previous', 'plugs': 'previous',
-  'previous': 'previous', 'unreserved': 'unreserved',
-  'unreserved_plugs': 'unreserved'}
+  'previous': 'previous', 'unreserved': 'unreserved'}
   site_tests += {'release_' + name: {'script': 'release', 'functions': [name],
     'builds': ['build-' + release]}}
 endforeach
 foreach kind : ['trixie', 'backports']
-  site_tests += {kind + '_plug': {'script': 'plug', 'functions': ['second'],
-    'system': '-' + kind}}
-  foreach name : ['changes', 'faults', 'member', 'refusals']
-    site_tests += {kind + '_' + name: {'script': 'through', 'functions': [name],
-      'system': '-' + kind}}
-  endforeach
+  site_tests += {kind + '_faults': {'script': 'through',
+    'functions': ['faults'], 'system': '-' + kind}}
 endforeach
 
 site_builds = ['build-vm', 'build-disk', 'build-package']

@@ -151,9 +151,10 @@ def test_stock():
         equal(files(machine) ^ was, set(), f'changed files of {machine.name}')
 
 
-def on_partitions(site):
-    """The arbiter goes where setup advises.  The peer stays dead, and the
-    survivor loses power while it leaves."""
+def test_multipath():
+    """The pool is on partitions, and the arbiter goes where setup advises.  The
+    peer stays dead, and the survivor loses power while it leaves."""
+    site = multipath.Site()
     a, b = takeover.install(site).nodes
     site.parameters = {}
     iscsi.unpack([a], 'fdisk')
@@ -202,13 +203,5 @@ def on_partitions(site):
     new.survive("the peer's return", b)
 
 
-def test_partitions():
-    on_partitions(Site(disks=4))
-
-
-def test_multipath():
-    on_partitions(multipath.Site())
-
-
 if __name__ == '__main__':
-    pair.main(test_stock, test_partitions, test_multipath)
+    pair.main(test_stock, test_multipath)

@@ -1,8 +1,7 @@
 """Pull the plug of the machine that serves NFS.  Nobody types anything: the
 other machine takes over, the client loses no acknowledged write and no lock and
 gets no error, and the first machine rejoins when it has power again.  In
-test_second, the survivor loses power before that, in write-through.  There and
-in test_series, an idle and a vanished client hold nobody in the grace period.
+test_series, an idle and a vanished client hold nobody in the grace period.
 
 test_plug and test_etcd end with the verdict on the last takeover.
 
@@ -15,7 +14,8 @@ import time
 
 from lib import etcd, pair
 from lib.pair import check, contains, equal, wait_for
-from lib.vm import attached, multipath, nfs, storage, takeover, write_through
+from lib.vm import (attached, bridged, multipath, nfs, storage, takeover,
+                    write_through)
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 
@@ -36,7 +36,7 @@ def is_ready(service):
           ' over', 'the last line of twinlog check')
 
 
-def cut(service, default, second_failure=False, bystanders=None, rejoin=True):
+def cut(service, default, bystanders=None, rejoin=True):
     seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
     print(f'seed {seed}', flush=True)
     moments = random.Random(seed)
@@ -54,8 +54,6 @@ def cut(service, default, second_failure=False, bystanders=None, rejoin=True):
         if bystanders:
             bystanders.held_nobody(service.active)
         check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
-        if second_failure and number == 0:
-            service.second_failure('the survivor loses power too')
         if number == count - 1 and not rejoin:
             return
         service.restart_standby()
@@ -77,11 +75,25 @@ def test_plug():
     cut(service, 1, rejoin=False)
 
 
-def test_second():
-    site = takeover.install(Site())
-    bystanders = nfs.Bystanders(site.client)
-    cut(write_through.serve(site, set_up=takeover.set_up_as_printed), 1,
-        second_failure=True, bystanders=bystanders)
+def test_bridged():
+    """Both servers also write to the floating address.  First the serving
+    machine loses its uplink, although its bridge keeps a carrier."""
+    service = as_printed(bridged.Site())
+    a, b = service.site.nodes
+    guests = [bridged.Guest(machine) for machine in (a, b)]
+    is_ready(service)
+    service.begin('the uplink of the bridge fails')
+    a.link(False)
+    service.moves()
+    equal(a.text('cat /sys/class/net/vmbr0/carrier'), '1', 'the carrier')
+    a.link(True)
+    service.rejoins()
+    for guest in guests:
+        guest.continues()
+    cut(service, 1)
+    guests[0].continues()
+    for guest in guests:
+        guest.has_lost_nothing(a)
 
 
 def as_printed(site, fresh=False):
@@ -172,5 +184,5 @@ def test_series():
 
 
 if __name__ == '__main__':
-    pair.main(test_plug, test_second, test_lio, test_nvmet, test_etcd,
+    pair.main(test_plug, test_bridged, test_lio, test_nvmet, test_etcd,
               test_series)

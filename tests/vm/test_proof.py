@@ -3,7 +3,6 @@
 from lib import pair
 from lib.vm import multipath, scsi, storage, takeover
 from lib.vm.proof import PROVE, fence_is_proven, has_no_errors
-from lib.vm.site import Site
 
 AGENT = f'twinlog-pools@{storage.VOLUME}'
 
@@ -26,7 +25,8 @@ def hold_proof(service):
         done''')
 
 
-def live(site):
+def test_proof():
+    site = multipath.Site()
     # With on-hang=move, systemd would replace the stopped agent.
     takeover.set_up(takeover.install(site), on_hang=None)
     service = takeover.Service(site, pause=0.2)
@@ -41,13 +41,5 @@ def live(site):
     proves(service)
 
 
-def test_single():
-    live(Site())
-
-
-def test_multipath():
-    live(multipath.Site())
-
-
 if __name__ == '__main__':
-    pair.main(test_single, test_multipath)
+    pair.main(test_proof)

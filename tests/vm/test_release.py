@@ -77,17 +77,6 @@ def test_upgrade():
     service.pull_the_plug('a power cut after the upgrade')
 
 
-def test_unreserved():
-    service = upgrade(UNRESERVED, '0.9.0')
-    for machine in service.site.nodes:
-        equal(takeover.status(machine)['parameters']['on-hang'], 'warn',
-              'on-hang after the upgrade')
-        machine.run(printed.examples(
-            'twinlog-guide', 'Taking over from a hung server')[0] + 'sync')
-    takeover.await_ready(service.active)
-    service.pull_the_plug('a power cut after the upgrade')
-
-
 def test_previous():
     """The upgraded pair then gets the iSCSI recipe of twinlog-services(7)."""
     service = upgrade(PREVIOUS, PREVIOUS_VERSION)
@@ -139,14 +128,18 @@ def plugs(commit):
     service.pull_the_plug('a power cut after the upgrade')
     service.restart_standby()  # until then, the log is offline
     check(storage.pool_is_healthy(a), 'the pool is healthy')
+    return service
 
 
 def test_plugs():
     plugs(PREVIOUS)
 
 
-def test_unreserved_plugs():
-    plugs(UNRESERVED)
+def test_unreserved():
+    service = plugs(UNRESERVED)
+    for machine in service.site.nodes:
+        equal(takeover.status(machine)['parameters']['on-hang'], 'warn',
+              'on-hang after the upgrade')
 
 
 def is_io_flusher(machine, stat):
@@ -206,5 +199,5 @@ def test_plain():
 
 
 if __name__ == '__main__':
-    pair.main(test_upgrade, test_unreserved, test_previous, test_downgrade,
-              test_plugs, test_unreserved_plugs, test_plain)
+    pair.main(test_upgrade, test_previous, test_downgrade,
+              test_plugs, test_unreserved, test_plain)

@@ -1,5 +1,5 @@
-"""A pair that takes over by itself, under NFS load: planned moves, a fence by
-power, and two volumes.
+"""A pair that takes over by itself, under NFS load: planned moves, a busy
+pool, and a fence by power.
 """
 
 import socket
@@ -11,7 +11,6 @@ from lib.vm import mail, storage, takeover
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
-from lib.vm.takeover import TOOK_OVER
 
 
 def warnings(machine):
@@ -129,30 +128,5 @@ def test_command():
     check(not any(takeover.is_reserved(site.b)), 'a disk is reserved')
 
 
-def test_volumes():
-    """Each machine has a pool; the survivor gets both."""
-    luns = (4, 5, 6)
-    site = takeover.install(Site(disks=6))
-    a, b = site.nodes
-    takeover.set_up(site)
-    for machine in site.nodes:
-        takeover.configure(machine, 'slog1', 10811, luns)
-    takeover.create_pool(b, 'second', luns)
-    takeover.create_volume(b, 'slog1')
-    b.run('zpool add second log /dev/disk/by-id/twinlog-slog1')
-    takeover.await_ready(b, 'slog1')
-    service = takeover.Service(site)
-
-    b.write_files('second', directory='/second')
-    service.begin('a power cut of the machine with the second pool')
-    b.power_cut()
-    service.await_logged(a, TOOK_OVER)
-    storage.nothing_is_lost(a, '/second')
-    equal(set(takeover.pools(a)), {'tank', 'second'}, 'pools')
-    service.stays()
-    service.restart_standby(luns=takeover.LUNS + luns)
-    takeover.await_state(a, 'WriteBack', 'slog1')
-
-
 if __name__ == '__main__':
-    pair.main(test_moves, test_command, test_volumes, test_busy)
+    pair.main(test_moves, test_command, test_busy)

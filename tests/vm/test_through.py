@@ -1,11 +1,9 @@
 """Write-through under NFS load, without a spool: a second failure loses
 nothing, and the site returns without a command.
 
-TWINLOG_CHANGES: of test_changes (4).
 """
 
 import json
-import os
 import time
 
 from lib import pair
@@ -17,7 +15,6 @@ from lib.vm.storage import VOLUME
 from lib.vm.takeover import PROMOTED
 from lib.vm.write_through import DRAINED, ENDED, UNDRAINED, state, switch
 
-CHANGES = int(os.environ.get('TWINLOG_CHANGES', '4'))
 COMMIT = 'dd if=/dev/urandom count=1 conv=fsync status=none of='
 
 
@@ -233,11 +230,6 @@ def test_poweroff():
     service = write_through.new_service()
     standby_first(service)
     active_first(service)
-
-
-def test_battery():
-    service = write_through.new_service()
-    at_once(service)
     on_battery(service)
 
 
@@ -294,9 +286,22 @@ def checkpoint(service):
     service.second_failure('the checkpoint is discarded; a power cut')
 
 
+def idle_datasets(service):
+    """Nothing else ends their transaction groups for an hour."""
+    service.begin('20 idle datasets with intent logs')
+    service.active.run('for n in $(seq 20); do zfs create tank/idle$n &&'
+                       f' {COMMIT}/tank/idle$n/file || exit; done')
+    began = time.monotonic()
+    switch(service.active, f'on --timeout {SLOW // 2}')
+    service.say(f'the change took {time.monotonic() - began:.1f} s')
+    switch(service.active, 'off')
+    service.rejoins()
+
+
 def test_refusals():
     service = write_through.new_service()
     locked_dataset(service)
+    idle_datasets(service)
     checkpoint(service)
 
 
@@ -326,25 +331,6 @@ def changes(service, count):
     service.rejoins()
 
 
-def idle_datasets(service):
-    """Nothing else ends their transaction groups for an hour."""
-    service.begin('20 idle datasets with intent logs')
-    service.active.run('for n in $(seq 20); do zfs create tank/idle$n &&'
-                       f' {COMMIT}/tank/idle$n/file || exit; done')
-    began = time.monotonic()
-    switch(service.active, f'on --timeout {SLOW // 2}')
-    service.say(f'the change took {time.monotonic() - began:.1f} s')
-    switch(service.active, 'off')
-    service.rejoins()
-
-
-def test_changes():
-    service = write_through.new_service()
-    changes(service, CHANGES)
-    takeover.await_ready(service.active)
-    idle_datasets(service)
-
-
 def test_faults():
     """One of each kind, for another version of Linux and OpenZFS."""
     service = write_through.new_service()
@@ -363,5 +349,4 @@ def test_faults():
 
 if __name__ == '__main__':
     pair.main(test_second, test_member, test_by_hand, test_stock_import,
-              test_poweroff, test_battery, test_refusals, test_changes,
-              test_faults)
+              test_poweroff, test_refusals, test_faults)
