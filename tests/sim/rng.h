@@ -1,6 +1,7 @@
 /* The only source of chance of the simulator: xoshiro256**, seeded through
  * splitmix64 (Blackman and Vigna, «Scrambled linear pseudorandom number
- * generators», 2018).  The same seed gives the same run on any machine.
+ * generators», 2018).  The same seed gives the same run on any machine, if
+ * no expression draws twice: C does not order arguments and operands.
  */
 #ifndef TWINLOG_SIM_RNG_H
 #define TWINLOG_SIM_RNG_H

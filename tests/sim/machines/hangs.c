@@ -36,10 +36,12 @@ afflict (struct sim *sim, struct machine *machine, enum ailment ailment,
 void
 hangs_strike (struct sim *sim, struct machine *machine)
 {
+  uint64_t until;
+
   if (!machine->on || ailment_of (sim, machine) != WELL)
     return;
-  afflict (sim, machine, (enum ailment)rng_below (&sim->rng, AILMENTS),
-           sim->now + rng_below (&sim->rng, 2 * SPAN));
+  until = sim->now + rng_below (&sim->rng, 2 * SPAN);
+  afflict (sim, machine, (enum ailment)rng_below (&sim->rng, AILMENTS), until);
   machine->condition.older += rng_percent (&sim->rng, 70) ? HOUR : 0;
   sim->machines.moves_on_hang ^= rng_percent (&sim->rng, 5); /* a reload */
 }

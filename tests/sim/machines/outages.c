@@ -32,8 +32,9 @@ cut (struct sim *sim, struct machine *machine, unsigned links,
 static void
 pull_cable (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  cut (sim, machine, some_links (sim),
-       (struct cable){until, rng_percent (&sim->rng, 15)});
+  struct cable cable = {until, rng_percent (&sim->rng, 15)};
+
+  cut (sim, machine, some_links (sim), cable);
 }
 
 /* Its ports return one after the other. */

@@ -264,9 +264,11 @@ process_yield (void)
 void
 process_act (bool telling)
 {
+  uint64_t delay;
+
   if (self.process->options.dry_run)
     sim_violate (self.sim, "a dry run on %s changes something",
                  self.machine->name);
-  process_sleep (storm_aim (self.sim, self.machine, telling) +
-                 row_aim (self.sim, self.process) + 1);
+  delay = storm_aim (self.sim, self.machine, telling);
+  process_sleep (delay + row_aim (self.sim, self.process) + 1);
 }
