@@ -81,6 +81,22 @@ def test_soak():
            for built in ([], ['build-vm'])], [[], order], 'with a long build')
 
 
+def test_release_rule():
+    times = table("""fresh soak 1 1 2999-01-01T00:00 c0ffee
+                     stale soak 1 1 2020-01-01T00:00 c0ffee
+                     never soak 1 1
+                     skips soak 1 1 2999-01-01T00:00 c0ffee SKIP
+                     passes soak:x 1 1 2999-01-01T00:00 c0ffee
+                     sibling soak:x 1 1
+                     fails soak:x 1 1 2999-01-01T00:00 c0ffee FAIL
+                     alone soak:y 1 1
+                     other release 1 1""")
+    equal([line.partition(':')[0] for line in tiers.awaited(times)],
+          ['alone', 'fails', 'never', 'skips', 'stale'], 'the awaited tests')
+    contains('\n'.join(tiers.left_out('release', times)),
+             ['waits for 5 soak tests', 'fails: it failed'], 'the last lines')
+
+
 def test_real_tiers():
     times, tests = Times(ROOT / 'tests/times'), plan.tests()
     default, ci = (tiers.in_order(tiers.tests_of(run, tests, times), times)
@@ -117,5 +133,5 @@ def test_changed_files():
 
 
 if __name__ == '__main__':
-    pair.main(test_lint, test_file, test_soak, test_real_tiers,
-              test_changed_files)
+    pair.main(test_lint, test_file, test_soak, test_release_rule,
+              test_real_tiers, test_changed_files)

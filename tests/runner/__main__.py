@@ -158,6 +158,8 @@ def main(words: Sequence[str]) -> int:
         for job in sorted(next(run.batches(), []),
                           key=lambda job: (job.group, job.name)):
             print(f'{job.group:12} {job.name:34} {run.times[job.name].tier}')
+        if run.tier == 'release':
+            print(tiers.verdict_of_soak(run.times), file=sys.stderr)
         return 0
     LOGS.mkdir(parents=True, exist_ok=True)
     lock = os.open(LOGS, os.O_RDONLY)

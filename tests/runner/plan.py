@@ -18,7 +18,7 @@ from runner.jobs import ALONE, Job
 COMPUTING_SUITES = {'sim', 'seeds', 'explore', 'coverage', 'mutation'}
 # These run no installed program, unless they name it as a dependency.
 SELF_CONTAINED = COMPUTING_SUITES | {'unit', 'threads'}
-PACKAGES = {'page': ['browser']}
+PACKAGES = {'page': ['browser'], 'arm64': ['arm'], 'tarball': ['package']}
 FEW_STEPS, ALL_STEPS = 10000, 225000  # of clang's analyzer, for each function
 TIDY_PARTS = 3
 

@@ -7,10 +7,13 @@ from collections.abc import Container, Iterator, Sequence
 
 from runner import builds
 from runner.jobs import FAILED, Job
-from runner.times import Times
+from runner.times import Entry, Times
 
 BUDGETS = {'default': 15, 'ci': 50, 'release': 150}  # minutes
 INCLUDED = {'default': ('quick',), 'ci': ('quick', 'default')}
+
+# When the release before the last was committed, in UTC.
+STALE_BEFORE = '2027-01-01T21:45'
 
 # The machine that the budgets are for.
 CPUS = 1.8  # of its two cores; the rest is CPU time that no job accounts for
@@ -80,6 +83,31 @@ def fitting(tests: Sequence[Job], times: Times, limit: float,
     return chosen
 
 
+def awaited(times: Times) -> Iterator[str]:
+    """The soak tests that a release waits for, and why."""
+    def is_fresh(entry: Entry) -> bool:
+        return not entry.trouble and entry.ran >= STALE_BEFORE
+    passed = {entry.family for entry in times.values()
+              if entry.family and is_fresh(entry)}
+    for name, entry in sorted(times.items()):
+        if entry.trouble == FAILED:
+            yield f'{name}: it failed on {entry.ran}'
+        elif entry.tier != 'soak' or is_fresh(entry) or entry.family in passed:
+            continue
+        elif entry.trouble or not entry.ran:
+            yield f'{name}: it has no recorded pass'
+        else:
+            yield f'{name}: its last pass, on {entry.ran}, is too old'
+
+
+def verdict_of_soak(times: Times) -> str:
+    lines = list(awaited(times))
+    if not lines:
+        return 'The release waits for no soak test.'
+    return '\n  '.join([f'The release waits for {len(lines)} soak tests; run'
+                        ' each with --record NAME:', *lines])
+
+
 def left_out(run: str, times: Times) -> Iterator[str]:
     """The lines that say what such a run has not tested."""
     count = Counter(entry.tier for entry in times.values())
@@ -100,3 +128,5 @@ def left_out(run: str, times: Times) -> Iterator[str]:
     if run not in ('soak', 'all'):
         yield (f'Left to --soak: {count["soak"]} tests, with new seeds,'
                ' mutants and fuzzers.')
+    if run == 'release':
+        yield verdict_of_soak(times)
