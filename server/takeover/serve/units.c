@@ -67,7 +67,8 @@ tell (const char *const *words, const struct units *units, unsigned kinds,
     return 0;
   run.argv = command (words, units, kinds, states);
   run_one (&run);
-  say_output (&run, "systemctl");
+  if (run.status != RUN_HUNG || limit != ROUND) /* another round follows */
+    say_output (&run, "systemctl");
   run_clear (&run);
   free ((void *)run.argv);
   return run.status;
