@@ -28,11 +28,20 @@
  */
 #define SPARE(size) ((UINT64_C (32) << 20) + (size) / 512)
 
+static uint64_t
+whole_pages (uint64_t bytes)
+{
+  uint64_t page = (uint64_t)getpagesize ();
+
+  return (bytes + page - 1) / page * page;
+}
+
 /* All that is to be locked: with a file, its header too. */
 static uint64_t
 locked_size (const struct tl_store *store)
 {
-  return store->size + (store->path ? tl_header_size (store->size) : 0);
+  return whole_pages (store->size) +
+         (store->path ? whole_pages (tl_header_size (store->size)) : 0);
 }
 
 bool

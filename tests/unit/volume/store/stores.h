@@ -6,7 +6,16 @@
 
 #include "unit.h"
 
+#define PAGE ((uint64_t)getpagesize ())
+
 static char error[512];
+
+/* The bytes of the pages that this range touches. */
+static inline uint64_t
+memory_of (uint64_t offset, uint64_t length)
+{
+  return ((offset + length + PAGE - 1) / PAGE - offset / PAGE) * PAGE;
+}
 
 static inline struct tl_store *
 open_store (uint64_t size, const char *path, bool lock)

@@ -61,7 +61,7 @@ START_TEST (memory_given_back_may_be_gone)
   tl_store_write (store, 0, 2 * MIB, bytes);
   tl_store_zero (store, MIB, MIB);
   ck_assert_uint_eq (tl_store_resident (store), MIB);
-  fill ("filler", 2 * TL_BLOCK);
+  fill ("filler", 2 * PAGE);
   /* What has memory can be written, and a little more. */
   ck_assert_int_eq (tl_store_reserve (store, 0, MIB), 0);
   ck_assert_int_eq (tl_store_reserve (store, MIB - 1, 2), 0);

@@ -105,7 +105,8 @@ START_TEST (memory_that_is_there)
   tl_store_write (store, 5 * TL_BLOCK, 2 * TL_BLOCK, bytes);
   ck_assert_int_eq (tl_store_reserve (store, 5 * TL_BLOCK - 1, 2), ENOSPC);
   ck_assert_int_eq (tl_store_reserve (store, 0, SIZE), ENOSPC);
-  ck_assert_uint_eq (tl_store_resident (store), 2 * TL_BLOCK);
+  ck_assert_uint_eq (tl_store_resident (store),
+                     memory_of (5 * TL_BLOCK, 2 * TL_BLOCK));
   run_out (false);
   ck_assert_int_eq (tl_store_reserve (store, 0, SIZE), 0);
   ck_assert_uint_eq (tl_store_resident (store), SIZE);

@@ -58,7 +58,7 @@ change_and_check (struct tl_store *store)
   write_both (store, MIB + 100, 5 * TL_BLOCK);
   write_both (store, SIZE - 1, 1);
   tl_store_blank (store, 2 * MIB + 100, 2 * TL_BLOCK);
-  tl_store_zero (store, 3 * MIB + 100, 3 * TL_BLOCK);
+  tl_store_zero (store, 3 * MIB + 100, 3 * PAGE);
   write_both (store, 3 * MIB, 1);
   for (unsigned i = 0; i < 2; i++) {
     tl_store_read (store, 0, SIZE, bytes);
@@ -66,7 +66,7 @@ change_and_check (struct tl_store *store)
     while (tl_store_scrub (store))
       ;
   }
-  ck_assert_uint_eq (tl_store_resident (store), SIZE - 2 * TL_BLOCK);
+  ck_assert_uint_eq (tl_store_resident (store), memory_of (0, SIZE) - 2 * PAGE);
 }
 
 START_TEST (old_bytes_are_never_exposed)

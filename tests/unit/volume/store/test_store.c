@@ -165,18 +165,18 @@ START_TEST (zero_gives_memory_back)
   memset (bytes, 1, size);
   tl_store_write (store, 0, size, bytes);
   ck_assert_uint_eq (tl_store_resident (store), size);
-  /* All but the edges, which share their blocks with what stays. */
+  /* All but the edges, which share their pages with what stays. */
   tl_store_zero (store, 100, size / 2);
-  ck_assert_uint_eq (tl_store_resident (store), size / 2 + TL_BLOCK);
+  ck_assert_uint_eq (tl_store_resident (store), size / 2 + PAGE);
   tl_store_zero (store, 0, size);
   ck_assert_uint_eq (tl_store_resident (store), 0);
   tl_store_read (store, 0, size, bytes);
   ck_assert (all_zero (bytes, size));
   ck_assert_uint_eq (tl_store_resident (store), 0); /* reading takes none */
   tl_store_write (store, TL_BLOCK, 1, "x");
-  ck_assert_uint_eq (tl_store_resident (store), TL_BLOCK);
+  ck_assert_uint_eq (tl_store_resident (store), PAGE);
   tl_store_clear (store); /* gives none back */
-  ck_assert_uint_eq (tl_store_resident (store), TL_BLOCK);
+  ck_assert_uint_eq (tl_store_resident (store), PAGE);
   ck_assert_uint_eq (tl_store_allocated (store)->count, 0);
   free (bytes);
   tl_store_close (store);
@@ -218,7 +218,7 @@ START_TEST (small_store_takes_no_memory_before_it_is_used)
   tl_store_clear (store);
   ck_assert_uint_eq (tl_store_resident (store), 0);
   tl_store_write (store, 0, sizeof bytes, bytes);
-  ck_assert_uint_eq (tl_store_resident (store), TL_BLOCK);
+  ck_assert_uint_eq (tl_store_resident (store), PAGE);
   tl_store_close (store);
 }
 END_TEST
@@ -462,7 +462,7 @@ START_TEST (wipe_keeps_memory_and_refill_takes_it)
   memset (bytes, 1, size);
   tl_store_write (store, 0, size, bytes);
   tl_store_wipe (store, 1, size - 1);
-  ck_assert_uint_eq (tl_store_resident (store), size);
+  ck_assert_uint_eq (tl_store_resident (store), memory_of (0, size));
   ck_assert_uint_eq (tl_store_allocated (store)->count, 1);
   ck_assert (!tl_store_refill (store));
   tl_store_write (store, size - 1, 1, "");
@@ -474,7 +474,7 @@ START_TEST (wipe_keeps_memory_and_refill_takes_it)
   while (tl_store_refill (store))
     pieces++;
   ck_assert_uint_eq (pieces, 3);
-  ck_assert_uint_eq (tl_store_resident (store), size);
+  ck_assert_uint_eq (tl_store_resident (store), memory_of (0, size));
   ck_assert_uint_eq (tl_store_allocated (store)->count, 1);
   free (bytes);
   tl_store_close (store);
