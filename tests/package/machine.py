@@ -45,9 +45,9 @@ class Machine:
                 INSIDE, self.root, 'env', 'DEBIAN_FRONTEND=noninteractive',
                 'LC_ALL=C', f'PATH={PATH}', *words]
 
-    def run(self, *words, expect=0):
+    def run(self, *words, expect=0, seconds=600):
         """Run a command there; what it printed."""
-        result = pair.run(self.inside(*words), timeout=600)
+        result = pair.run(self.inside(*words), timeout=seconds)
         output = result.stdout + result.stderr
         pair.equal(result.returncode, expect,
                    f'exit status of {" ".join(words)}: {output[-2000:]!r}')

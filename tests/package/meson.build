@@ -15,3 +15,13 @@ foreach name : ['options', 'minimal', 'debug', 'minsize', 'release']
     # The compilers would make other tests miss their deadlines.
     is_parallel: name == 'options')
 endforeach
+
+# Other systems than this one.
+foreach name : ['arm64', 'install_packages', 'tarball', 'unstable']
+  test(name, python,
+    args: files('test_@0@.py'.format(name)),
+    env: test_environment,
+    depends: [plugin, twinlog, twinlog_sim],
+    suite: 'integration',
+    is_parallel: name == 'install_packages')
+endforeach

@@ -1,0 +1,58 @@
+"""A distribution builds the package: from the tarball of the last commit, in a
+root with only its Build-Depends, and without privileges.
+"""
+
+import re
+from pathlib import Path
+
+import machine
+from lib import pair
+from lib.packaged import outside
+from lib.pair import check, contains, equal
+
+AS_BUILDER = 'setpriv --reuid=nobody --regid=nogroup --clear-groups'
+
+
+def unpack(debian):
+    """The folder of the sources, as the root sees it."""
+    build = Path(pair.make_directory(), 'build')
+    outside('meson', 'setup', '-Dwith:tests=disabled', build, pair.SOURCE)
+    outside('meson', 'dist', '-C', build, '--no-tests', '--allow-dirty',
+            '--formats', 'gztar')
+    tarball, = build.glob('meson-dist/*.tar.gz')
+    outside('tar', '-C', debian.path('/srv'), '-xf', tarball)
+    debian.run('chown', '-R', 'nobody:nogroup', '/srv')
+    return '/srv/' + tarball.name.removesuffix('.tar.gz')
+
+
+def has_both_options(source):
+    for options, built in (
+            ('-Detcd=disabled -Dwith:rdma=disabled', 'pacemaker tests ublk'),
+            ('-Dauto_features=disabled -Dublk=enabled -Dwith:etcd=enabled',
+             'etcd ublk')):
+        said = outside('meson', 'setup', '--fatal-meson-warnings',
+                       *options.split(), pair.make_directory(), source)
+        equal(re.findall(r'(?m)^    (\w+) *: YES$', said), built.split(),
+              f'the features with {options}')
+
+
+def test_clean_root():
+    debian = machine.Machine()
+    source = unpack(debian)
+    has_both_options(debian.path(source))
+    debian.run('apt-get', 'build-dep', '-y', '--no-install-recommends', source)
+    said = debian.run('sh', '-c', f'cd {source} && HOME=/nonexistent'
+                      f' {AS_BUILDER} dpkg-buildpackage --no-sign', seconds=None)
+    summary = re.search(r'(?ms)^Ok: +(\d+).*?^Timeout.*?$', said)
+    check(summary and int(summary[1]) > 100, 'the unit tests have not run')
+    print(summary[0])
+    debian.run('sh', '-c', 'ls /srv/twinlog_*.dsc /srv/twinlog_*.deb')
+    built = debian.run('sh', '-c', 'dpkg-deb -x /srv/twinlog_*.deb /tmp/p &&'
+                       ' readelf -n /tmp/p/usr/bin/twinlog')
+    first, rest = re.search(r'Build ID: (..)(\w+)', built).groups()
+    contains(debian.run('sh', '-c', 'dpkg-deb -c /srv/twinlog-dbgsym_*.deb'),
+             [f'/.build-id/{first}/{rest}.debug'], 'the debugging symbols')
+
+
+if __name__ == '__main__':
+    pair.main(test_clean_root)
