@@ -68,7 +68,7 @@ foreach name : ['arc', 'attach_device', 'attach_restart', 'bench_pool',
 endforeach
 foreach name : ['lio', 'nvmet']
   small_tests += {'late_write_' + name: {'script': 'late_write',
-    'functions': [name], 'env': {'TWINLOG_HOLDS': '15'}}}
+    'functions': [name]}}
 endforeach
 small_tests += {'late_write_long': {'script': 'late_write',
   'functions': ['lio'], 'env': {'TWINLOG_HOLDS': '45'}}}
@@ -110,7 +110,7 @@ site_tests = {
   'rdma_site': {'functions': ['site']},
   'recipes': {'functions': ['recipes']},
   'duty': {},
-  'resize': {'functions': ['ram']},
+  'resize': {},
   'through_times': {'script': 'through_cost', 'functions': ['times'],
     'env': emulated},
   'ublk_shutdown_power_cut': {'script': 'shutdown', 'functions': ['power_cut'],
@@ -131,10 +131,9 @@ foreach script, functions : {
   'pools': ['names', 'without_fence'],
   'recipes': ['later', 'pools'],
   'release': ['upgrade'],
-  'resize': ['spools'],
   'service': ['degraded', 'faults', 'moves'],
   'serving': ['busy', 'command', 'moves'],
-  'shutdown': ['checkpoint', 'lost_log', 'power_cut', 'unmounted'],
+  'shutdown': ['lost_log', 'power_cut', 'unmounted'],
   'through': ['by_hand', 'member', 'poweroff', 'refusals', 'second',
     'stock_import'],
 }

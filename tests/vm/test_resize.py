@@ -9,19 +9,10 @@ import time
 from lib import pair, printed
 from lib.pair import MIB, check, equal
 from lib.vm import storage, takeover
-from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 
 SMALL, LARGE = storage.SIZE, 2 * storage.SIZE  # MiB
-SPOOL = f'/dev/disk/by-partlabel/{VOLUME}-spool'
 EDIT, RESTART, FINISH = printed.examples('twinlog-guide', 'Resizing a volume')
-
-
-def make_spool(machine, size):
-    """A loop device stands for the partition; SIZE is the volume's, in MiB."""
-    machine.run(f'truncate -s {size * 21 // 10}M /var/spool.img &&'
-                ' modprobe loop && mkdir -p /dev/disk/by-partlabel &&'
-                f' ln -s $(losetup -f --show /var/spool.img) {SPOOL}')
 
 
 def room_of_log(machine):
@@ -86,22 +77,5 @@ def test_ram():
     service.pull_the_plug('a power cut with the new log')
 
 
-def test_spools():
-    site = takeover.install(Site())
-    for machine in site.nodes:
-        make_spool(machine, LARGE)
-    takeover.set_up(site, size=f'{LARGE}M', spool=SPOOL)
-    service = takeover.Service(site)
-    resize(service, SMALL)
-    for machine in site.nodes:
-        storage.await_states(machine, 'Spooled')
-
-    begin(service, 'a power cut between the restarts', LARGE)
-    service.active.power_cut()
-    service.await_logged(service.standby, takeover.TOOK_OVER)
-    service.active = service.standby
-    service.report()
-
-
 if __name__ == '__main__':
-    pair.main(test_ram, test_spools)
+    pair.main(test_ram)

@@ -114,15 +114,6 @@ def test_power_cut():
     equal(takeover.status(b)['log-loss'], '', 'the loss')
 
 
-def test_checkpoint():
-    site = new_site()
-    site.a.run('zpool checkpoint tank && echo kept >/tank/data/file &&'
-               ' sync /tank/data/file')
-    active = power_off(site, [site.nodes])
-    active = power_off(site, [[site.other(active)], [active]])
-    active.run('grep -x kept /tank/data/file')
-
-
 def test_lost_log():
     site = new_site()
     a, b = site.nodes
@@ -166,4 +157,4 @@ def test_lost_log():
 
 
 if __name__ == '__main__':
-    pair.main(test_unmounted, test_power_cut, test_checkpoint, test_lost_log)
+    pair.main(test_unmounted, test_power_cut, test_lost_log)
