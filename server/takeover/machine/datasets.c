@@ -107,6 +107,45 @@ machine_change_dataset (enum dataset_verb verb, const struct dataset *dataset,
   return execute (WORDS ("zfs", "set", note, dataset->name), lock);
 }
 
+/* How many of NAMES need a reset.  With the LOCK of the logs, they get it. */
+static unsigned
+visit_stale (const char *pool, const char *names, int lock)
+{
+  struct datasets all;
+  unsigned n = 0;
+
+  machine_datasets (pool, &all);
+  for (unsigned i = 0; i < all.n; i++) {
+    const struct dataset *one = &all.at[i];
+    struct outcome end;
+
+    if (!dataset_is_in (names, one->name) ||
+        tl_replay_next (&one->facts) != TL_REPLAY_RESET)
+      continue;
+    n++;
+    if (lock != -1 && (end = reset (one, lock)).status != 0)
+      tl_log (TL_ERROR, "cannot reset the intent log of %s: %s", one->name,
+              end.text);
+  }
+  datasets_clear (&all);
+  return n;
+}
+
+bool
+datasets_reset_stale (const char *pool, const char *names)
+{
+  int lock;
+
+  if (visit_stale (pool, names, -1) == 0)
+    return true;
+  lock = machine_lock (LOGS_LOCK, 0);
+  if (lock == -1)
+    return false;
+  visit_stale (pool, names, lock);
+  machine_unlock (lock);
+  return true;
+}
+
 /* The mount succeeds all the same, and only the kernel's log has a trace: see
  * zil_replay_error.  A read of that log needs room for a whole record.
  */

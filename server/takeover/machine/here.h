@@ -63,6 +63,11 @@ enum keys_round {
 bool keys_load (const struct mount_order *order, const struct file_systems *all,
                 enum keys_round round, FILE *failed, char *missing);
 
+/* datasets.c: rule Z2, for those of NAMES that are about to be mounted.  False:
+ * they must wait, because another process has the logs.
+ */
+bool datasets_reset_stale (const char *pool, const char *names);
+
 /* mounts_remote.c: neither looks at a mountpoint itself. */
 unsigned mounts_count_at (const char *point);
 void mounts_detach_remote (const struct file_systems *all);

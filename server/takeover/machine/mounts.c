@@ -232,6 +232,17 @@ mount_at_once (const struct file_systems *all)
   return !any || run_for_all ("mount") == 0;
 }
 
+/* A dataset that was locked may have a stale header, which a mount would keep.
+ */
+static bool
+may_repair (const struct mount_order *order, const struct file_systems *all)
+{
+  FOR_FILE_SYSTEMS (one, all)
+    if (one->wanted && !one->locked)
+      return datasets_reset_stale (order->pool, order->only);
+  return true;
+}
+
 struct mount_result
 machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
 {
@@ -264,7 +275,7 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   if (may.mounts && !mount_at_once (&all))
     status = plan (order, &all, &adopted);
   /* Without all its notes, the plan has datasets that must stay unmounted. */
-  if (status == 0)
+  if (status == 0 && (!order->only || may_repair (order, &all)))
     mount_singly (order, &all, ftell (failed) > 0, missing);
   FOR_FILE_SYSTEMS (one, &all)
     if (one->wanted) {
