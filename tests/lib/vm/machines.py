@@ -35,6 +35,10 @@ READY = b'twinlog-agent: ready'
 SECTOR = 512
 SLOW = 600  # seconds for what takes a few where nothing else runs
 CLONE_NEWNET = 0x40000000
+# udevd asks for credentials only after it has accepted a connection, so it can
+# drop a request that comes in between; udevadm then fails with EPIPE.
+UDEVADM = ('udevadm() { command udevadm "$@" ||'
+           ' { [ "$1" = settle ] && command udevadm "$@"; }; }; ')
 # A test that asks for no particular system gets NBD devices on every host.
 UBLK = (os.environ.get('TWINLOG_DEBIAN') == '13'
         or os.environ.get('TWINLOG_LINUX') in ('6.12', 'backports'))
@@ -214,7 +218,7 @@ class Machine:
         that it wrote.  A status but 0 is a failure unless it may fail.
         The connection does not outlast ten minutes of silence: `spawn` what
         takes longer."""
-        script = command.encode()
+        script = (UDEVADM * ('udevadm settle' in command) + command).encode()
         request = b'%d %d\n' % (seconds, len(script)) + script + data
         output = b''
         self.must_run()
