@@ -51,13 +51,16 @@ def released_lock_delays_nothing(site):
     site.a.run(f'systemctl start {TARGET}')
 
 
-def faults_are_restored(service):
-    for fault in FAULTS:
+def faults_are_restored(service, faults):
+    for fault in faults:
         service.begin(fault)
         service.active.run(fault)
         service.await_logged(service.active, RESTORED)
         service.stays()
         in_new_mount(service.site)
+
+
+def upgrade_is_survived(service):
     service.begin('an upgrade restarts the stock units')
     service.active.run('systemctl restart nfs-server nfs-utils rpcbind')
     service.stays()
@@ -261,8 +264,12 @@ def test_faults():
     takeover.set_up(site)
     released_lock_delays_nothing(site)
     service = takeover.Service(site)
-    for scenario in (faults_are_restored, foreign_server_is_replaced,
-                     full_pool_is_served, serves_only_v4, exports_return):
+    # By rule T13, five failures on one machine would move the pool.
+    faults_are_restored(service, FAULTS[:3])
+    foreign_server_is_replaced(service)
+    full_pool_is_served(service)
+    faults_are_restored(service, FAULTS[3:])
+    for scenario in (upgrade_is_survived, serves_only_v4, exports_return):
         scenario(service)
 
 
