@@ -51,16 +51,13 @@ def released_lock_delays_nothing(site):
     site.a.run(f'systemctl start {TARGET}')
 
 
-def faults_are_restored(service, faults):
-    for fault in faults:
+def faults_are_restored(service):
+    for fault in FAULTS:
         service.begin(fault)
         service.active.run(fault)
         service.await_logged(service.active, RESTORED)
         service.stays()
         in_new_mount(service.site)
-
-
-def upgrade_is_survived(service):
     service.begin('an upgrade restarts the stock units')
     service.active.run('systemctl restart nfs-server nfs-utils rpcbind')
     service.stays()
@@ -264,12 +261,13 @@ def test_faults():
     takeover.set_up(site)
     released_lock_delays_nothing(site)
     service = takeover.Service(site)
-    # By rule T13, five failures on one machine would move the pool.
-    faults_are_restored(service, FAULTS[:3])
+    # By rule T13, 30 seconds of outages in all move the pool to a ready peer.
+    site.b.run(f'systemctl stop twinlog-pools@{VOLUME}')
+    faults_are_restored(service)
     foreign_server_is_replaced(service)
-    full_pool_is_served(service)
-    faults_are_restored(service, FAULTS[3:])
-    for scenario in (upgrade_is_survived, serves_only_v4, exports_return):
+    site.b.run(f'systemctl start twinlog-pools@{VOLUME}')
+    takeover.await_ready(site.a)
+    for scenario in (full_pool_is_served, serves_only_v4, exports_return):
         scenario(service)
 
 
