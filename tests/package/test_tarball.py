@@ -42,7 +42,8 @@ def test_clean_root():
     has_both_options(debian.path(source))
     debian.run('apt-get', 'build-dep', '-y', '--no-install-recommends', source)
     said = debian.run('sh', '-c', f'cd {source} && HOME=/nonexistent'
-                      f' {AS_BUILDER} dpkg-buildpackage --no-sign', seconds=None)
+                      f' {AS_BUILDER} dpkg-buildpackage --no-sign',
+                      seconds=None)
     summary = re.search(r'(?ms)^Ok: +(\d+).*?^Timeout.*?$', said)
     check(summary and int(summary[1]) > 100, 'the unit tests have not run')
     print(summary[0])
