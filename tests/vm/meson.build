@@ -125,7 +125,7 @@ foreach script, functions : {
   'hangs': ['nfsd', 'pool', 'resets', 'services', 'slow'],
   'life': ['bonded', 'mirrors', 'multipath', 'raidz'],
   'loss': ['accept', 'random', 'spools'],
-  'pacemaker': ['crm', 'moves', 'pcs'],
+  'pacemaker': ['crm', 'pcs'],
   'pause': ['programs', 'second'],
   'plug': ['etcd', 'lio', 'nvmet', 'series'],
   'pools': ['names', 'without_fence'],
@@ -134,8 +134,7 @@ foreach script, functions : {
   'service': ['degraded', 'faults', 'moves'],
   'serving': ['busy', 'command', 'moves'],
   'shutdown': ['lost_log', 'power_cut', 'unmounted'],
-  'through': ['by_hand', 'member', 'poweroff', 'refusals', 'second',
-    'stock_import'],
+  'through': ['by_hand', 'member', 'refusals', 'second', 'stock_import'],
 }
   foreach function : functions
     site_tests += {

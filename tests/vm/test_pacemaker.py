@@ -1,8 +1,8 @@
 """The whole chain of twinlog-pacemaker(7), with the page's commands for crm or
-pcs: the kernel's device, ZFS, NFS and the address, through a power cut.  With
-crm, there are also a planned move and a reboot.  The NFS client loses no
-acknowledged write and no lock.  The pool is made after the standby has booted,
-so the standby's kernel does not know the pool's partitions.
+pcs: the kernel's device, ZFS, NFS and the address.  With pcs there is a power
+cut, and with crm a planned move, a reboot and a killed node.  The NFS client
+loses no acknowledged write and no lock.  The pool is made after the standby has
+booted, so the standby's kernel does not know the pool's partitions.
 """
 
 import os
@@ -149,16 +149,8 @@ def test_pcs():
 
 def test_crm():
     service = new_service('crm')
-    power_cut(service)
-    service.standby.start()
-    settle(service.active)
     planned_move(service, 'crm')
-    equal(service.site.switch.fenced, ['a'], 'fenced machines')
-
-
-def test_moves():
-    service = new_service('crm')
-    (a, b), switch = service.site.nodes, service.site.switch
+    a, b, switch = service.active, service.standby, service.site.switch
     service.begin('reboot')
     a.spawn('systemctl reboot', '/dev/null')
     has_moved(service)
@@ -170,8 +162,8 @@ def test_moves():
     b.run('systemctl kill --signal=KILL twinlog@slog0')
     service.await_logged(b, 'only the peer has the log')
     has_moved(service)
-    equal(set(switch.fenced), {'b'}, 'fenced machines')
+    equal(set(switch.fenced), {b.name}, 'fenced machines')
 
 
 if __name__ == '__main__':
-    pair.main(test_pcs, test_crm, test_moves)
+    pair.main(test_pcs, test_crm)

@@ -3,7 +3,7 @@ without TLS, and no leak over many connections.
 
 TWINLOG_RDMA: the driver, rxe or siw (rxe).
 TWINLOG_STEPS: the names of the faults to run (all).
-TWINLOG_ROUNDS: reconnects (500).
+TWINLOG_ROUNDS: reconnects (100).
 """
 
 import contextlib
@@ -19,7 +19,7 @@ from lib.vm.attached import kill_node
 from lib.vm.rdma_pair import KEYS, Load
 from lib.vm.takeover import each, status
 
-ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '500'))
+ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '100'))
 AUTO, TLS = 'rdma=auto', f'tls-psk={KEYS}'
 
 

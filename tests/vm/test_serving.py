@@ -24,7 +24,7 @@ def warnings(machine):
 def test_moves():
     site = takeover.install(Site())
     takeover.each(site.nodes, lambda machine: machine.run(mail.JOURNAL))
-    takeover.set_up(site)
+    takeover.set_up(site, alert_delay=3600)  # an emulator's pauses add up
     service = takeover.Service(site)
     service.begin('twinlog move')
     service.active.run(f'twinlog move {VOLUME}')

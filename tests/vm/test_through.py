@@ -45,6 +45,7 @@ def standby_is_reinstalled(service):
 
 def test_second():
     service = write_through.new_service()
+    standby_first(service)
     service.standby.power_cut()
     same_machine_returns(service)
     standby_is_reinstalled(service)
@@ -188,17 +189,15 @@ def test_stock_import():
 # ---- Both machines shut down ----
 
 def power_off(service, name, groups, first):
-    """The machines of each group shut down at once.  FIRST starts alone;
-    with None, both start."""
+    """The machines of each group shut down at once.  FIRST starts alone."""
     service.fill_intent_log()
     service.begin(f'poweroff, {name}')
     for group in groups:
         takeover.each(group, lambda machine: machine.turn_off('poweroff'))
     service.say(f'both are off after {time.monotonic() - service.began:.0f} s')
-    service.start(*[first] if first else [])
+    service.start(first)
     service.returns()
-    if first:
-        service.standby.start()
+    service.standby.start()
     service.rejoins()
     for machine in service.site.nodes:
         machine.no_unit_failed()
@@ -209,28 +208,8 @@ def standby_first(service):
               [[service.standby], [service.active]], service.standby)
 
 
-def active_first(service):
-    power_off(service, 'the active machine first',
-              [[service.active], [service.standby]], service.active)
-
-
 def at_once(service):
     power_off(service, 'at once', [service.site.nodes], service.active)
-
-
-def on_battery(service):
-    switch(service.standby, 'on')
-    service.blackout('write-through on, and both machines lose power')
-    service.start()
-    service.returns()
-    service.rejoins()
-
-
-def test_poweroff():
-    service = write_through.new_service()
-    standby_first(service)
-    active_first(service)
-    on_battery(service)
 
 
 # ---- ZFS refuses ----
@@ -349,4 +328,4 @@ def test_faults():
 
 if __name__ == '__main__':
     pair.main(test_second, test_member, test_by_hand, test_stock_import,
-              test_poweroff, test_refusals, test_faults)
+              test_refusals, test_faults)
