@@ -112,7 +112,7 @@ class GuestSession(Server):
     def __init__(self, files, machine):
         port = pair.free_port()
         command = 'PATH=/usr/sbin:/usr/bin cockpit-bridge'
-        with machine.connect(command) as bridge:
+        with machine.connect_command(command) as bridge:
             super().__init__('cockpit-ws', [
                 f'{files}/usr/lib/cockpit/cockpit-ws', '--address=127.0.0.1',
                 f'--port={port}', '--no-tls', '--local-session=-'], port,
