@@ -303,11 +303,20 @@ def changes_under_load(service):
     service.rejoins()
 
 
+def commits_during_a_sync(machine):
+    """As on a busy server, some dataset's log then begins with a block that is
+    newer than the last transaction group (Z5 of twinlog-agent(7))."""
+    machine.run('for d in /tank/busy?; do for n in 1 2; do nfs-writer write'
+                ' append $d/$n 0 >/dev/null & writers="$writers $!"; done;'
+                ' done; sleep 2; zpool sync; kill $writers')
+
+
 def faults(shutdown):
     """One of each kind, for another version of Linux and OpenZFS."""
     service = write_through.new_service()
     changes_under_load(service)
-    service.active.run('zfs create -o canmount=noauto tank/noauto')
+    service.active.run('zfs create -o canmount=noauto tank/noauto &&'
+                       ' for n in 1 2 3 4; do zfs create tank/busy$n; done')
     takeover.await_ready(service.active)
     unmounted.write(service.active, ['noauto'], 'kept')
     service.pull_the_plug('a power cut')
@@ -316,6 +325,7 @@ def faults(shutdown):
     if shutdown:
         at_once(service)
     unmounted.has_files(service.active, ['noauto'], 'kept')
+    commits_during_a_sync(service.active)
     check(service.accepts_by_command('both machines lose power'),
           'the cut has lost no record')
 

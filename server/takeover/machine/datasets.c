@@ -176,16 +176,24 @@ machine_failed_replays (uint64_t *cursor)
 }
 
 /* See zil_claim.  A development version ends in .99. */
-bool
-machine_keeps_headers (void)
+enum tl_fact
+datasets_import_frees_logs (void)
 {
   char version[64];
 
   if (!host_line (host_path ("/sys/module/zfs/version"), version,
                   sizeof version) ||
       strstr (version, ".99"))
-    return true;
+    return TL_UNKNOWN;
   return strverscmp (version, "2.3.8") < 0 ||
-         (strverscmp (version, "2.4") >= 0 &&
-          strverscmp (version, "2.4.3") < 0);
+                 (strverscmp (version, "2.4") >= 0 &&
+                  strverscmp (version, "2.4.3") < 0)
+             ? TL_NO
+             : TL_YES;
+}
+
+bool
+machine_keeps_headers (void)
+{
+  return datasets_import_frees_logs () != TL_YES;
 }

@@ -68,6 +68,15 @@ bool keys_load (const struct mount_order *order, const struct file_systems *all,
  */
 bool datasets_reset_stale (const char *pool, const char *names);
 
+/* Does import -m free the first block of each log, and erase its header? */
+enum tl_fact datasets_import_frees_logs (void);
+
+/* blank_log.c: PATH leads to an empty device with the label of this LEAF of
+ * POOL.  The result is its descriptor, or -1 with errno.
+ */
+int blank_log_open (const char *path, uint64_t pool, uint64_t leaf);
+void blank_log_close (const char *path, int device);
+
 /* mounts_remote.c: neither looks at a mountpoint itself. */
 unsigned mounts_count_at (const char *point);
 void mounts_detach_remote (const struct file_systems *all);

@@ -4,8 +4,6 @@
 #include "lib/line.h"
 
 #include <dirent.h>
-#include <glob.h>
-#include <inttypes.h>
 #include <sys/stat.h>
 #include <xxhash.h>
 
@@ -97,59 +95,6 @@ machine_list_again (struct listing *listing)
 
   listing_find_volume (listing, here.options.volume, here.log_device);
   return same;
-}
-
-struct outcome
-machine_import (const struct import_order *order)
-{
-  const struct labelled *pool = order->pool;
-  char *search = allocated (strdup (here.options.search)), *rest = search,
-       guid[24];
-  struct run run = patient (NULL);
-  glob_t logs = {0};
-  const char **argv;
-  unsigned n = 0;
-
-  if (order->with_volumes)
-    glob ("/dev/disk/by-id/twinlog-*", 0, NULL, &logs);
-  argv = allocate (
-      10 + 2 * (pool->n + logs.gl_pathc + strlen (here.options.search)),
-      sizeof *argv);
-  argv[n++] = "zpool";
-  argv[n++] = "import";
-  if (order->forced)
-    argv[n++] = "-f";
-  if (order->without_log)
-    argv[n++] = "-m";
-  argv[n++] = "-N";
-  argv[n++] = "-o";
-  argv[n++] = "cachefile=none";
-  for (size_t i = 0; i < logs.gl_pathc; i++) {
-    argv[n++] = "-d";
-    argv[n++] = logs.gl_pathv[i];
-  }
-  for (unsigned i = 0; order->use && i < pool->n; i++)
-    if (order->use[i]) {
-      argv[n++] = "-d";
-      argv[n++] = pool->disks[i].path;
-    }
-  for (const char *path; !order->use && (path = strsep (&rest, " \t\n"));)
-    if (path[0]) {
-      argv[n++] = "-d";
-      argv[n++] = path;
-    }
-  snprintf (guid, sizeof guid, "%" PRIu64, pool->guid);
-  argv[n] = pool->guid ? guid : pool->name;
-  run.argv = argv;
-  run.keep_fd = order->lock;
-  /* Until the process ends: mounts and services await transaction groups too.
-   */
-  scan_time_lower ();
-  run_aloud (&run);
-  free (argv);
-  free (search);
-  globfree (&logs);
-  return outcome_of (&run);
 }
 
 struct outcome

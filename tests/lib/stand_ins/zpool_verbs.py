@@ -143,6 +143,8 @@ def main(verb, *words):
         time.sleep(0.1)
     if os.path.exists(f'{ROOT}/fail-{verb}'):
         sys.exit(f'cannot {verb}: I/O error')
+    if verb == 'import' and words[-2:-1] == ('-d',):
+        return  # a listing, without the logs that only real ZFS would claim
     if verb == 'import':
         import_pool(words)
     elif verb == 'status':

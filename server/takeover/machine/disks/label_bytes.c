@@ -40,6 +40,43 @@ label_is_intact (unsigned char *bytes, uint64_t offset)
   return intact;
 }
 
+/* In memory, a pair has 16 bytes before its name. */
+static void
+put_number (unsigned char **at, const char *name, uint64_t value)
+{
+  size_t length = strlen (name), padded = (length + 3) / 4 * 4;
+
+  tl_put (at, 28 + padded, 4);
+  tl_put (at, (16 + length + 8) / 8 * 8 + 8, 4);
+  tl_put (at, length, 4);
+  tl_put_bytes (at, name, length);
+  *at += padded - length;
+  tl_put (at, NV_NUMBER, 4);
+  tl_put (at, 1, 4);
+  tl_put (at, value, 8);
+}
+
+bool
+label_make (unsigned char *bytes, uint64_t pool, uint64_t leaf)
+{
+  unsigned char *at = bytes, digest[32];
+
+  memset (bytes, 0, LABEL_BYTES);
+  tl_put (&at, UINT32_C (1) << 24, 4); /* XDR */
+  tl_put (&at, 1, 8);                  /* version 0; the names are unique */
+  put_number (&at, "state", LABEL_ACTIVE);
+  put_number (&at, "pool_guid", pool);
+  put_number (&at, "top_guid", leaf);
+  put_number (&at, "guid", leaf);
+  at = bytes + LABEL_BYTES - LABEL_CHECKSUM;
+  tl_put (&at, CHECKSUM_MAGIC, 8);
+  tl_put (&at, LABEL_SKIP, 8);
+  if (gnutls_hash_fast (GNUTLS_DIG_SHA256, bytes, LABEL_BYTES, digest) != 0)
+    return false;
+  memcpy (bytes + LABEL_BYTES - sizeof digest, digest, sizeof digest);
+  return true;
+}
+
 static struct tl_reader
 part (struct tl_reader *in, uint64_t length)
 {

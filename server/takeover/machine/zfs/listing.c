@@ -94,7 +94,7 @@ parse_line (struct parser *p, char *line)
     p->prose = false;
     begin_class (p, "", "");
   } else if (line[0] != '\t' && name[0] != '/' && strchr (name, ':'))
-    p->prose = strcmp (line, "config:") != 0;
+    p->prose = strcmp (name, "config:") != 0;
   else if (p->next.pool && !p->prose && name[0]) {
     rest = strstr (name, "  ") ?: strchr (name, '\0');
     if (*rest)
@@ -151,16 +151,24 @@ is_alike (const struct listing *one, const struct listing *other)
   return one->n == other->n;
 }
 
+bool
+listing_take_guids (struct listing *listing, const struct listing *guids)
+{
+  bool alike = is_alike (listing, guids);
+
+  for (unsigned i = 0; alike && i < listing->n; i++)
+    listing->leaves[i].guid = guids->leaves[i].guid;
+  return alike;
+}
+
 /* The pools may have changed between the two commands. */
 bool
 listing_with_guids (int64_t limit, struct listing *listing)
 {
   struct listing guids = {0};
   bool told = ask ("-P", limit, listing) && ask ("-g", limit, &guids) &&
-              is_alike (listing, &guids);
+              listing_take_guids (listing, &guids);
 
-  for (unsigned i = 0; told && i < listing->n; i++)
-    listing->leaves[i].guid = guids.leaves[i].guid;
   listing_clear (&guids);
   if (!told)
     listing_clear (listing);

@@ -35,7 +35,9 @@ struct listing {
   unsigned n;
 };
 
-/* LISTING takes over TEXT, which is from malloc. */
+/* TEXT may also be from `zpool import`.  It is from malloc, and LISTING takes
+ * it over.
+ */
 void listing_parse (char *text, struct listing *listing);
 
 /* With the links resolved.  LIMIT is that of a patient run.  False if zpool
@@ -45,6 +47,9 @@ bool listing_read (int64_t limit, struct listing *listing);
 
 /* With the paths that ZFS uses.  False also if the pools change meanwhile. */
 bool listing_with_guids (int64_t limit, struct listing *listing);
+
+/* GUIDS lists the vdevs by those.  False unless they are the same vdevs. */
+bool listing_take_guids (struct listing *listing, const struct listing *guids);
 
 /* Read the states of such a LISTING again.  False if its vdevs have changed. */
 bool listing_update (int64_t limit, struct listing *listing);

@@ -204,6 +204,30 @@ START_TEST (bytes)
 }
 END_TEST
 
+START_TEST (made)
+{
+  static const struct {
+    const char *name;
+    uint64_t value;
+  } pairs[] = {
+      {"state", 0}, {"pool_guid", UINT64_MAX}, {"top_guid", 7}, {"guid", 7}};
+  static unsigned char label[LABEL_BYTES];
+  struct tl_reader in = {label + 4, sizeof label - 4, false};
+  struct nv_pair pair;
+
+  ck_assert (label_make (label, UINT64_MAX, 7));
+  ck_assert (label_begins (label) && label_is_intact (label, LABEL_SKIP));
+  nv_begin (&in);
+  for (unsigned i = 0; i < UNIT_COUNT (pairs); i++) {
+    ck_assert (nv_next (&in, &pair) && pair.type == NV_NUMBER);
+    ck_assert_uint_eq (pair.name.left, strlen (pairs[i].name));
+    ck_assert_mem_eq (pair.name.at, pairs[i].name, pair.name.left);
+    ck_assert_uint_eq (tl_get (&pair.value, 8), pairs[i].value);
+  }
+  ck_assert (!nv_next (&in, &pair) && !in.failed);
+}
+END_TEST
+
 /* ---- Pools ---- */
 
 static struct sighting seen[8];
@@ -345,5 +369,5 @@ START_TEST (flags_of_the_newest_label)
 END_TEST
 
 UNIT_MAIN ("labels", kinds, states_of_leaves, least_sizes,
-           flags_of_the_newest_label, differing, malformed, bytes, stale_disks,
-           vdevs_of_different_age, logs, spares_and_caches)
+           flags_of_the_newest_label, differing, malformed, bytes, made,
+           stale_disks, vdevs_of_different_age, logs, spares_and_caches)

@@ -1,0 +1,189 @@
+/* zpool import. */
+#include "machine/here.h"
+
+#include <glob.h>
+#include <inttypes.h>
+
+/* A command that searches the devices of an order. */
+struct command {
+  const char **argv;
+  unsigned n;
+  char *search, guid[24];
+  glob_t logs;
+};
+
+static void
+add (struct command *command, const char *word)
+{
+  *APPEND (command->argv, command->n) = word;
+}
+
+static void
+add_device (struct command *command, const char *path)
+{
+  add (command, "-d");
+  add (command, path);
+}
+
+/* With OPTIONS it imports the pool, and with NULL it only lists the pools. */
+static struct run
+prepare (struct command *command, const struct import_order *order,
+         const char *const *options)
+{
+  const struct labelled *pool = order->pool;
+  char *rest = allocated (strdup (here.options.search));
+  struct run run;
+
+  *command = (struct command){.search = rest};
+  add (command, "zpool");
+  add (command, "import");
+  if (options && order->forced)
+    add (command, "-f");
+  for (unsigned i = 0; options && options[i]; i++)
+    add (command, options[i]);
+  if (order->with_volumes)
+    glob ("/dev/disk/by-id/twinlog-*", 0, NULL, &command->logs);
+  for (size_t i = 0; i < command->logs.gl_pathc; i++)
+    add_device (command, command->logs.gl_pathv[i]);
+  for (unsigned i = 0; order->use && i < pool->n; i++)
+    if (order->use[i])
+      add_device (command, pool->disks[i].path);
+  for (const char *path; !order->use && (path = strsep (&rest, " \t\n"));)
+    if (path[0])
+      add_device (command, path);
+  snprintf (command->guid, sizeof command->guid, "%" PRIu64, pool->guid);
+  if (options)
+    add (command, pool->guid ? command->guid : pool->name);
+  add (command, NULL);
+  run = patient (command->argv);
+  run.keep_fd = order->lock;
+  return run;
+}
+
+static struct outcome
+finish (struct command *command, struct run *run)
+{
+  free (command->argv);
+  free (command->search);
+  globfree (&command->logs);
+  return outcome_of (run);
+}
+
+#define USUAL "-N", "-o", "cachefile=none"
+
+/* ---- Rule Z5 of twinlog-agent(7) ---- */
+
+/* NAMING is the variable that selects the names of the vdevs. */
+static struct outcome
+list (const struct import_order *order, const char *naming,
+      struct listing *listing)
+{
+  struct command command;
+  struct run run = prepare (&command, order, NULL);
+
+  run.env = naming;
+  run_one (&run);
+  listing_parse (allocated (strdup (run.output)), listing);
+  return finish (&command, &run);
+}
+
+/* The vdevs of the pool that is not imported, with paths and GUIDs. */
+static struct outcome
+list_vdevs (const struct import_order *order, struct listing *listing)
+{
+  struct outcome end = list (order, "ZPOOL_VDEV_NAME_PATH=1", listing);
+  struct listing guids = {0};
+
+  if (end.status == 0)
+    end = list (order, "ZPOOL_VDEV_NAME_GUID=1", &guids);
+  if (end.status == 0 && !listing_take_guids (listing, &guids))
+    end = (struct outcome){1, "its disks have changed during the import"};
+  listing_clear (&guids);
+  listing_find_volume (listing, here.options.volume, here.log_device);
+  return end;
+}
+
+static bool
+is_lost (const struct listed_leaf *leaf, const char *pool)
+{
+  return leaf->class == VDEV_LOG && leaf->by_id && leaf->on_volume &&
+         !leaf->open && !leaf->offline && !leaf->faulted &&
+         is (leaf->pool, pool);
+}
+
+/* zpool accepts this version, and the kernel refuses it only after the claim:
+ * spa_import and spa_prop_validate.  So no import with a blank log can remain,
+ * whenever this process dies.
+ */
+static struct outcome
+load (const struct import_order *order)
+{
+  struct command command;
+  struct run run =
+      prepare (&command, order, WORDS (USUAL, "-o", "version=5000"));
+  struct outcome end;
+
+  run_one (&run);
+  end = finish (&command, &run);
+  if (end.status == 0)
+    return machine_export (order->pool->name, true, order->lock);
+  return end.status == 1 ? (struct outcome){0} : end;
+}
+
+static struct outcome
+claim_logs (const struct import_order *order)
+{
+  const struct labelled *pool = order->pool;
+  struct listing all;
+  struct outcome end = list_vdevs (order, &all);
+  int *blanks = allocate (all.n, sizeof *blanks);
+  bool any = false;
+
+  for (unsigned i = 0; i < all.n; i++) {
+    const struct listed_leaf *leaf = &all.leaves[i];
+
+    blanks[i] = -1;
+    if (end.status != 0 || !is_lost (leaf, pool->name))
+      continue;
+    any = true;
+    blanks[i] = blank_log_open (leaf->path, pool->guid, leaf->guid);
+    if (blanks[i] == -1) {
+      end.status = 1;
+      snprintf (end.text, sizeof end.text,
+                "cannot make a loop device for its lost log %s: %m; make sure "
+                "that modprobe loop works",
+                leaf->path);
+    }
+  }
+  if (any && end.status == 0) {
+    inform ("loading pool %s with a blank log first", pool->name);
+    end = load (order);
+  }
+  for (unsigned i = 0; i < all.n; i++)
+    if (blanks[i] != -1)
+      blank_log_close (all.leaves[i].path, blanks[i]);
+  free (blanks);
+  listing_clear (&all);
+  return end;
+}
+
+struct outcome
+machine_import (const struct import_order *order)
+{
+  struct command command;
+  struct run run;
+
+  /* Until the process ends: mounts and services await transaction groups too.
+   */
+  scan_time_lower ();
+  if (order->without_log && datasets_import_frees_logs () != TL_NO) {
+    struct outcome end = claim_logs (order);
+
+    if (end.status != 0)
+      return end;
+  }
+  run = prepare (&command, order,
+                 order->without_log ? WORDS ("-m", USUAL) : WORDS (USUAL));
+  run_aloud (&run);
+  return finish (&command, &run);
+}
