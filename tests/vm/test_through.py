@@ -303,6 +303,14 @@ def changes_under_load(service):
     service.rejoins()
 
 
+def calls_from_a_privileged_port(machine):
+    """Or a client's request that has waited for rpc.mountd gets EPERM."""
+    address = wait_for(lambda: machine.text(
+        'ss -Htn state established dst 127.0.0.1:2049').split()[2:3],
+        'the agent calls its NFS server', SLOW / 8)[0]
+    check(int(address.split(':')[1]) < 1024, f'the agent calls from {address}')
+
+
 def commits_during_a_sync(machine):
     """As on a busy server, some dataset's log then begins with a block that is
     newer than the last transaction group (Z5 of twinlog-agent(7))."""
@@ -315,6 +323,7 @@ def faults(shutdown):
     """One of each kind, for another version of Linux and OpenZFS."""
     service = write_through.new_service()
     changes_under_load(service)
+    calls_from_a_privileged_port(service.active)
     service.active.run('zfs create -o canmount=noauto tank/noauto &&'
                        ' for n in 1 2 3 4; do zfs create tank/busy$n; done')
     takeover.await_ready(service.active)

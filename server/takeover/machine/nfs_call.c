@@ -47,6 +47,22 @@ call (void)
     hang_up ();
 }
 
+/* A request that has waited for rpc.mountd can inherit from its thread's last
+ * call whether its port is privileged: svc_deferred_recv of Linux.  So after a
+ * call from any other port, an NFS client gets EPERM.  With SO_REUSEADDR, a
+ * service can still listen on this port.
+ */
+static bool
+bind_privileged (void)
+{
+  struct sockaddr_in local = {.sin_family = AF_INET,
+                              .sin_addr = {htonl (INADDR_LOOPBACK)}};
+
+  return setsockopt (connection, SOL_SOCKET, SO_REUSEADDR, &(int){1},
+                     sizeof (int)) == 0 &&
+         bindresvport (connection, &local) == 0;
+}
+
 /* The kernel accepts a connection even if no thread is free. */
 static void
 dial (unsigned port)
@@ -56,8 +72,10 @@ dial (unsigned port)
                                      .sin_addr = {htonl (INADDR_LOOPBACK)}};
 
   connection = socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (connection == -1)
+  if (connection == -1 || !bind_privileged ()) {
+    hang_up ();
     return;
+  }
   if (connect (connection, (const struct sockaddr *)&server, sizeof server) ==
       -1)
     poll (&(struct pollfd){connection, POLLOUT, 0}, 1, 20);
