@@ -260,8 +260,10 @@ issue (struct sim *sim, int number)
     return;
   choose (sim, &op->request, client->reader);
   op->request.epoch = client->epoch;
-  if (sim->now % 64 == 0) {
-    /* The last part of a longer one, which has had some of its time. */
+  if (sim->now % 64 == 0 && sim->schedule.stage == HEAL_NO) {
+    /* The last part of a longer one, which has had some of its time.  That is a
+     * fault: the peer has only PART_GRACE, which a slow link can exceed.
+     */
     uint64_t before = sim->now / 64 % 4 * sim->deadline / 2;
 
     op->began = sim->now - (before < sim->now ? before : 0);
