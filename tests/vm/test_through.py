@@ -319,6 +319,21 @@ def commits_during_a_sync(machine):
                 ' done; sleep 2; zpool sync; kill $writers')
 
 
+def spoil_first_claim(machine):
+    """As when udev removes the name of the blank log.  Z5 of twinlog-agent(7)
+    then forbids -m."""
+    machine.write('/usr/local/sbin/zpool', f'''#!/bin/sh
+        case " $* " in
+        *" version=5000 "*)
+            echo load >>/run/imports
+            mkdir /run/spoiled 2>/dev/null && rm {storage.NAME} ;;
+        *" import "*" -m "*) echo import >>/run/imports ;;
+        esac
+        exec /usr/sbin/zpool "$@"
+        ''')
+    machine.run('chmod +x /usr/local/sbin/zpool && sync -f /usr')
+
+
 def faults(shutdown):
     """One of each kind, for another version of Linux and OpenZFS."""
     service = write_through.new_service()
@@ -334,9 +349,12 @@ def faults(shutdown):
     if shutdown:
         at_once(service)
     unmounted.has_files(service.active, ['noauto'], 'kept')
+    takeover.each(service.site.nodes, spoil_first_claim)
     commits_during_a_sync(service.active)
-    check(service.accepts_by_command('both machines lose power'),
+    check(service.accepts_by_command('both machines lose power', tries=2),
           'the cut has lost no record')
+    equal(service.active.text('cat /run/imports').split(),
+          ['load', 'load', 'import'], 'the imports after the loss')
 
 
 def test_faults():

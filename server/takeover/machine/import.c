@@ -104,30 +104,66 @@ list_vdevs (const struct import_order *order, struct listing *listing)
 }
 
 static bool
-is_lost (const struct listed_leaf *leaf, const char *pool)
+is_missing_log (const struct listed_leaf *leaf, const char *pool)
 {
-  return leaf->class == VDEV_LOG && leaf->by_id && leaf->on_volume &&
-         !leaf->open && !leaf->offline && !leaf->faulted &&
-         is (leaf->pool, pool);
+  return leaf->class == VDEV_LOG && !leaf->open && !leaf->offline &&
+         !leaf->faulted && is (leaf->pool, pool);
+}
+
+#define HISTORY_EVENT "sysevent.fs.zfs.history_event"
+#define EVENT_SIZE 96
+
+/* EVENT gets the time and class of the event for the last record in the pool's
+ * history, or stays as it is.
+ */
+static struct outcome
+last_record (const char *pool, char event[EVENT_SIZE])
+{
+  struct run run = patient (WORDS ("zpool", "events", "-H", pool));
+  const char *line;
+
+  run_one (&run);
+  for (line = run.output; *line; line += strspn (line, "\n")) {
+    int length = (int)strcspn (line, "\n");
+
+    if (memmem (line, (size_t)length, HISTORY_EVENT, strlen (HISTORY_EVENT)))
+      snprintf (event, EVENT_SIZE, "%.*s", length, line);
+    line += length;
+  }
+  return outcome_of (&run);
 }
 
 /* zpool accepts this version, and the kernel refuses it only after the claim:
  * spa_import and spa_prop_validate.  So no import with a blank log can remain,
  * whenever this process dies.
+ *
+ * zpool exits with 1 after any failure.  The evidence of the claim is the
+ * record "open", which spa_load_impl adds to the history once the claim is on
+ * disk.  It is not required if the load MAY_FAIL for lack of another log.
  */
 static struct outcome
-load (const struct import_order *order)
+load (const struct import_order *order, bool may_fail)
 {
+  const char *pool = order->pool->name;
+  char before[EVENT_SIZE] = "", after[EVENT_SIZE] = "";
+  struct outcome end = last_record (pool, before);
   struct command command;
-  struct run run =
-      prepare (&command, order, WORDS (USUAL, "-o", "version=5000"));
-  struct outcome end;
+  struct run run;
 
+  if (end.status != 0)
+    return end;
+  inform ("loading pool %s with a blank log first", pool);
+  run = prepare (&command, order, WORDS (USUAL, "-o", "version=5000"));
   run_one (&run);
   end = finish (&command, &run);
   if (end.status == 0)
-    return machine_export (order->pool->name, true, order->lock);
-  return end.status == 1 ? (struct outcome){0} : end;
+    return machine_export (pool, true, order->lock);
+  last_record (pool, after);
+  if (end.status == 1 && (may_fail || (after[0] && !is (before, after))))
+    return (struct outcome){0};
+  /* The further lines may recommend -m. */
+  end.text[strcspn (end.text, "\n")] = '\0';
+  return end;
 }
 
 static struct outcome
@@ -137,14 +173,22 @@ claim_logs (const struct import_order *order)
   struct listing all;
   struct outcome end = list_vdevs (order, &all);
   int *blanks = allocate (all.n, sizeof *blanks);
-  bool any = false;
+  bool any = false, others = false;
 
   for (unsigned i = 0; i < all.n; i++) {
     const struct listed_leaf *leaf = &all.leaves[i];
 
     blanks[i] = -1;
-    if (end.status != 0 || !is_lost (leaf, pool->name))
+    if (end.status != 0 || !is_missing_log (leaf, pool->name))
       continue;
+    if (!leaf->by_id || !leaf->on_volume) {
+      others = true;
+      continue;
+    }
+    /* udev removes the name of a volume that was just detached, whatever that
+     * name then leads to.
+     */
+    run_succeeds (0, WORDS ("udevadm", "settle", "--timeout=10"));
     any = true;
     blanks[i] = blank_log_open (leaf->path, pool->guid, leaf->guid);
     if (blanks[i] == -1) {
@@ -155,10 +199,8 @@ claim_logs (const struct import_order *order)
                 leaf->path);
     }
   }
-  if (any && end.status == 0) {
-    inform ("loading pool %s with a blank log first", pool->name);
-    end = load (order);
-  }
+  if (any && end.status == 0)
+    end = load (order, others);
   for (unsigned i = 0; i < all.n; i++)
     if (blanks[i] != -1)
       blank_log_close (all.leaves[i].path, blanks[i]);

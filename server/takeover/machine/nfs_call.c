@@ -49,8 +49,8 @@ call (void)
 
 /* A request that has waited for rpc.mountd can inherit from its thread's last
  * call whether its port is privileged: svc_deferred_recv of Linux.  So after a
- * call from any other port, an NFS client gets EPERM.  With SO_REUSEADDR, a
- * service can still listen on this port.
+ * call from any other port, an NFS client gets EPERM.  A service can still
+ * listen on this port if both set SO_REUSEADDR.
  */
 static bool
 bind_privileged (void)

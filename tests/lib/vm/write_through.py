@@ -126,8 +126,8 @@ class Service(takeover.Service):
         self.load.is_unharmed(self.active)
         return lost
 
-    def accept(self, machine, options=''):
-        said = machine.text(f'{ACCEPT} {options} 2>&1')
+    def accept(self, machine, options='', tries=1):
+        said = machine.text(' || '.join([f'{ACCEPT} {options} 2>&1'] * tries))
         print(said, flush=True)
         lost = self.returns_with_loss()
         check(not lost
@@ -135,11 +135,11 @@ class Service(takeover.Service):
               'the command does not state the loss')
         return lost
 
-    def accepts_by_command(self, name):
+    def accepts_by_command(self, name, tries=1):
         self.blackout(name)
         self.start()
         self.refuses()
-        lost = self.accept(self.standby)
+        lost = self.accept(self.standby, tries=tries)
         self.rejoins()
         for machine in self.site.nodes:
             check(takeover.status(machine)['log-loss'], 'the loss is forgotten')
