@@ -200,7 +200,7 @@ inspect_properties (const struct subject *m, const char *name,
 
 /* ---- Requirements ---- */
 
-static void
+static bool
 list_requirements (struct requiring *r)
 {
   const struct subject *m = r->m;
@@ -218,11 +218,11 @@ list_requirements (struct requiring *r)
   listed = require_vdevs (r);
   for (unsigned p = 0; p < m->facts->n_pools; p++)
     listed = listed && require_features (r, m->pools[p]->name);
-  if (listed && require_datasets (r))
-    inspect_set_requirements (r->into, r->list);
-  else
+  listed = listed && require_datasets (r);
+  if (!listed)
     inspect_found (r->into, TL_FINDING_NOT_INSPECTED,
                    "ZFS does not list the pools");
+  return listed;
 }
 
 void
@@ -243,6 +243,7 @@ inspect_pools (struct subject *m, struct inspection *into)
 {
   json_t *required = m->required, *lacks;
   bool serves = m->facts->n_pools > 0, suspended = false, movable = true;
+  bool listed;
   struct requiring r = {.m = m, .into = into, .list = required};
 
   if (m->facts->fence == TL_FENCE_OFF)
@@ -261,16 +262,19 @@ inspect_pools (struct subject *m, struct inspection *into)
       serves = false;
   }
   r.end = clock_milliseconds () + SLOW_WORK;
-  if (serves && !required)
-    list_requirements (&r);
+  listed = serves && !required && list_requirements (&r);
   acks_inspect (m, serves, into);
   if (serves && m->facts->node.role == TL_PRIMARY)
     inspect_added (m, into);
   for (unsigned p = 0; p < m->facts->n_pools; p++)
     movable = judge_disks (&r, p) && movable;
-  inspect_hazards (&r);
-  if (!required)
+  inspect_hazards (&r); /* adds the hosts to the list */
+  if (listed)
+    inspect_set_requirements (into, r.list);
+  if (!required) {
+    json_decref (r.list);
     return;
+  }
   if (!movable || !require_check_vdevs (&r))
     inspect_withdraw (into, TL_FINDING_MOVE_ONLY);
   require_check_features (&r);
