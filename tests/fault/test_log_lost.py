@@ -3,14 +3,32 @@
 
 import os
 import re
+import shutil
 import subprocess
 
-from lib import pair
-from lib.agents import GUID, POOLS, POWER, Site
+from lib import file_disks, pair
+from lib.agents import GUID, LOG, POOLS, POWER, TELLS, Site
 from lib.pair import FAILED, REFUSED, check, contains, equal
 
 WAIT = 60  # seconds
 ACCEPT = ('failover', '--accept-loss')
+# It lists the log as missing, and claims its blocks if it finds a device.
+CLAIMS = f'''#!/bin/sh
+log=$TWINLOG_SYSROOT/{LOG} events=$TWINLOG_SYSROOT/events
+case "$*$ZPOOL_VDEV_NAME_PATH$ZPOOL_VDEV_NAME_GUID" in
+  "$*") ;;
+  "import -d"*) [ -z "$ZPOOL_VDEV_NAME_GUID" ] || log=2222
+    printf 'pool: tank\\nconfig:\\n\\ttank  UNAVAIL\\n\\tlogs\\n'
+    exec printf '\\t  %s  UNAVAIL\\n' "$log" ;;
+esac
+case $* in
+  events*) exec cat "$events" ;;
+  *version=5000*)
+    [ -b "$log" ] && echo sysevent.fs.zfs.history_event >"$events"; exit 1 ;;
+  import*" -m "*) ln -s "$(cat "$TWINLOG_SYSROOT/volume")" "$log" ;;
+esac
+exec {file_disks.STAND_INS}/zpool "$@"
+'''
 
 
 def loss(machine):
@@ -345,6 +363,24 @@ def test_no_pool():
     contains(site.a.run(*ACCEPT, expect=FAILED), ['names no pool'], 'the end')
 
 
+def test_only_name():
+    """Rule Z5, after udev has removed /dev/disk with the volume's name."""
+    pair.requires_root()
+    if not os.path.exists('/dev/loop-control'):
+        pair.skip('no loop device')
+    site = Site().start()
+    site.blackout()
+    for machine in site.nodes:
+        shutil.rmtree(machine.root / 'dev/disk')
+        for name, text in (('bin/zpool', CLAIMS), ('bin/udevadm', TELLS),
+                           ('events', ''), ('volume', str(site.log)),
+                           ('sys/module/zfs/version', '2.3.9-1\n')):
+            machine.write(name, text)
+    both_refuse(site)
+    contains(site.a.run(*ACCEPT), ['with a blank log first'], 'the steps')
+    equal(imports(site), [' -f -m -N'], 'the imports')
+
+
 def test_usage():
     site = Site(takeover='off')
     site.pair.create()
@@ -361,4 +397,4 @@ if __name__ == '__main__':
               test_pool_lives, test_record_outlives_its_machine,
               test_outdated_pools, test_no_pool, test_usage,
               test_late_agent, test_late_report, test_failed_export,
-              test_peer_has_saved_copy)
+              test_peer_has_saved_copy, test_only_name)

@@ -5,6 +5,7 @@
 #include <linux/loop.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 
 /* Sparse.  ZFS accepts a device that has grown, and keeps the former size. */
 #define SIZE (INT64_C (1) << 44)
@@ -74,7 +75,7 @@ loop_device (int file)
 }
 
 /* A link through /proc leads nowhere once this process has died.  The link of
- * such a process is replaced.
+ * such a process is replaced.  udev removes a directory with its last link.
  */
 static bool
 link_to (int device, const char *path)
@@ -82,6 +83,8 @@ link_to (int device, const char *path)
   char target[48];
 
   snprintf (target, sizeof target, "/proc/%d/fd/%d", getpid (), device);
+  mkdir (host_path ("/dev/disk"), 0755);
+  mkdir (host_path ("/dev/disk/by-id"), 0755);
   if (access (path, F_OK) == -1)
     unlink (path);
   return symlink (target, path) == 0;
