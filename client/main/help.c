@@ -95,7 +95,18 @@ show_all (FILE *stream)
                                        [GROUP_RECOVERY] = "Recovery",
                                        [GROUP_MANUAL] = "Manual operation"};
 
-  fputs ("usage: twinlog COMMAND [VOLUME] [options]\n", stream);
+  fputs ("usage: twinlog COMMAND [VOLUME] [options]\n"
+         "\n"
+         "twinlog is a block device in the RAM of two machines, made to be the "
+         "log of a\n"
+         "ZFS pool.  Each machine runs nbdkit with the twinlog plugin.\n"
+         "\n"
+         "A plain pair, which has only those two nbdkit commands, needs five "
+         "more:\n"
+         "  create, status, move, degrade and failover; see "
+         "nbdkit-twinlog-plugin(1).\n"
+         "For a pair that takes over automatically, begin with setup.\n",
+         stream);
   for (enum command_group group = 0; group < GROUP_UNLISTED; group++) {
     fprintf (stream, "\n%s:\n", titles[group]);
     for (const struct command *c = command_table; c->name; c++)
