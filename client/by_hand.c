@@ -79,11 +79,9 @@ by_hand_check (enum tl_manual command, const char *volume,
   if (status != TL_DONE)
     return TL_DONE;
   learn (&facts, node);
-  if (tl_manual_is_refused (command, &facts)) {
+  if (tl_manual_is_refused (command, &facts))
     facts.moves = !arguments->given[OPTION_DISCONNECT] &&
                   is_locked (volume_status_of (node).name);
-    facts.stopping = command == TL_MANUAL_DISCONNECT && machine_is_stopping ();
-  }
   while (tl_manual_is_refused (command, &facts) && !facts.has_clients &&
          clock_milliseconds () < until &&
          (later = status_of (control, volume, NULL))) {

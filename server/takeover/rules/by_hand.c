@@ -8,7 +8,7 @@ tl_manual_is_refused (enum tl_manual command, const struct tl_manual_facts *f)
     return false;
   /* Nothing else releases a pool whose log waits. */
   if (command == TL_MANUAL_DISCONNECT)
-    return f->has_clients && !f->node.suspended && !f->stopping;
+    return f->has_clients && !f->node.suspended;
   if (command == TL_MANUAL_SWITCHOVER && f->moves)
     return false;
   return f->has_pool == TL_YES || f->has_clients;

@@ -19,8 +19,7 @@ struct tl_manual_facts {
   enum tl_fence fence;
   enum tl_fact has_pool; /* as the agent last reported */
   bool has_clients;
-  bool moves;    /* it is a step of a move, which has just exported the pools */
-  bool stopping; /* the machine is shutting down */
+  bool moves; /* it is a step of a move, which has just exported the pools */
 };
 
 bool tl_manual_is_refused (enum tl_manual command,
