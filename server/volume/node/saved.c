@@ -227,12 +227,6 @@ is_needed (struct tl_node *node, struct tl_record *stored,
   return needed;
 }
 
-static bool
-applies (const struct tl_node *node)
-{
-  return node->config.fence != TL_FENCE_OFF && !node->saved.over;
-}
-
 bool
 tl_saved_write (struct tl_node *node)
 {
@@ -242,12 +236,12 @@ tl_saved_write (struct tl_node *node)
   bool due, ok = true;
 
   tl_lock (node);
-  due = applies (node) && (!node->config.spool || node->follow.unclean);
+  due = !node->saved.over && (!node->config.spool || node->follow.unclean);
   tl_unlock (node);
   if (due && is_needed (node, &stored, &moment)) {
     ok = write_copy (node, &stored, &moment, why) == 0;
     log_line (node, ok ? TL_INFO : TL_ERROR,
-              ok ? "the volume is not drained, and was saved to "
+              ok ? "the volume was saved to "
                  : "the volume is not saved, so the last writes are lost "
                    "unless the peer has them; keep the peer running: ",
               ok ? node->saved.path : why);
@@ -265,7 +259,7 @@ tl_node_may_save (struct tl_node *node)
   bool may;
 
   tl_lock (node);
-  may = applies (node);
+  may = !node->saved.over;
   tl_unlock (node);
   return may;
 }
