@@ -31,7 +31,6 @@ const TAKEOVER = {
 const STEPS = {
   'wait': 'This machine waits',
   'refuse': 'This machine has no safe next step',
-  'degrade': 'Next step: continue without the peer',
   'promote': 'Next step: make this node the primary',
   'fence': 'Next step: fence the other machine',
   'import': 'Next step: import the pools',

@@ -117,8 +117,6 @@ dry_run (struct watcher *w)
   struct tl_decision next = tl_takeover_advice (&a->facts.node, a->facts.fence);
 
   claims_load (w);
-  if (next.step == TL_STEP_DEGRADE)
-    role_step (a, next.step);
   if (a->facts.node.role == TL_PRIMARY)
     return run_worker (a, TL_GOAL_FOLLOW) == TL_DONE ? TL_DONE : TL_FAILED;
   return stop (TL_DONE, "nothing to do: %s", tl_reason_text (next.reason));

@@ -98,21 +98,6 @@ ask_node (json_t *request)
   return end;
 }
 
-/* A node of an earlier release rejects the condition. */
-static struct outcome
-degrade (bool if_stopped)
-{
-  struct outcome end =
-      ask_node (json_pack ("{s:s, s:b, s:b}", "command", "degrade", "fenced",
-                           true, "if-stopped", if_stopped));
-
-  if (end.status == TL_USAGE)
-    end.status = tell ("degrade", "--fenced", true);
-  else if (end.status != TL_DONE)
-    tl_log (TL_NOTICE, "not running degraded: %s", end.text);
-  return end;
-}
-
 struct outcome
 machine_command (const struct tl_operation *operation, bool aloud)
 {
@@ -129,8 +114,6 @@ machine_command (const struct tl_operation *operation, bool aloud)
                                 tl_mark_pools_json (&operation->mark)));
   case TL_CMD_UNDRAIN:
     return ask_node (json_pack ("{s:s}", "command", "undrain"));
-  case TL_CMD_DEGRADE:
-    return degrade (flags & TL_IF_STOPPED);
   case TL_CMD_SWITCHOVER:
     return (struct outcome){tell ("switchover", flag, aloud), ""};
   case TL_CMD_PROMOTE:

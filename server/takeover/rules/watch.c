@@ -106,14 +106,6 @@ disks_lost (const struct tl_takeover *t)
   return takeover_reset (t, TL_BECAUSE_DISKS_LOST);
 }
 
-/* The peer has said that it stops, and cannot serve when it returns. */
-static bool
-may_degrade (const struct tl_node_facts *node)
-{
-  return node->role == TL_PRIMARY && node->suspended && !node->connected &&
-         node->peer_stopped && node->policy == TL_POLICY_ERROR;
-}
-
 /* After a crash of both machines: the checkpoint records that it lacks no
  * acknowledged write, and the peer has no newer one.
  */
@@ -210,8 +202,6 @@ takeover_watch (const struct tl_takeover *t)
 {
   struct tl_decision disks, next = watch_role (t);
 
-  if (may_degrade (&t->node))
-    return decide (TL_STEP_DEGRADE, TL_BECAUSE_PEER_STOPPED);
   if (t->fence == TL_FENCE_OFF)
     return takeover_hang (t, next);
   for (unsigned p = 0; p < t->n_pools; p++)

@@ -139,6 +139,5 @@ rules_resumes_soon (const struct volume_status *node)
 
   return facts->suspended && !facts->connected &&
          (facts->policy == TL_POLICY_ARBITER ||
-          facts->policy == TL_POLICY_CONTINUE ||
-          (facts->policy == TL_POLICY_ERROR && facts->peer_stopped));
+          facts->policy == TL_POLICY_CONTINUE || facts->peer_stopped);
 }

@@ -19,8 +19,9 @@ partner_lost (struct tl_core *c)
    */
   waits = c->candidate &&
           (is_only_member (c) || c->now < c->lost_at + c->config.deadline);
-  if (!waits && c->config.policy != TL_POLICY_ERROR &&
-      c->config.policy != TL_POLICY_FREEZE)
+  /* V2: a peer that has said that it stops cannot be promoted without force. */
+  if (!waits && (c->peer_stopped || c->config.policy == TL_POLICY_ARBITER ||
+                 c->config.policy == TL_POLICY_CONTINUE))
     agree_next (c, KIND_ALONE, c->node, NULL);
 }
 
@@ -44,10 +45,6 @@ run_degrade (struct tl_core *c)
   if (c->record.view.n_members == 1) {
     reply (c, WAIT_RUN, TL_DONE, "running degraded in view %" PRIu64,
            c->record.view.number);
-    return;
-  }
-  if (c->command.operation.flags & TL_IF_STOPPED && !c->peer_stopped) {
-    reply (c, WAIT_RUN, TL_REFUSED, "the peer may have started again");
     return;
   }
   if (presence_unknown (c))
