@@ -3,6 +3,7 @@
 #include "agent/run.h"
 #include "history/historian.h"
 #include "lib/host.h"
+#include "machine/lost_logs.h"
 #include "machine/machine.h"
 #include "arguments.h"
 #include "query/pacemaker.h"
@@ -86,21 +87,41 @@ leave_unit (const struct options *o)
   execvp (argv[0], (char *const *)(void *)argv);
 }
 
-static bool
-lacks_fence (const struct options *o)
+/* Without takeover=, only the operator or the peer's node can say that the
+ * other machine lacks the pools.  -1: continue.
+ */
+static int
+prepare_failover (struct options *o)
 {
   struct node_status node = {0};
+  struct tl_node_facts facts;
   char error[1024];
-  bool lacks;
+  bool plain;
 
-  if (o->program != PROGRAM_FAILOVER || o->fenced || o->fence ||
-      o->accept_loss || o->forget_pool || o->acknowledge_loss)
-    return false;
+  if (o->program != PROGRAM_FAILOVER || (o->fenced && !o->accept_loss) ||
+      o->fence || o->forget_pool || o->acknowledge_loss)
+    return -1;
   machine_configure (error);
   machine_node (&node);
-  lacks = node.fence == TL_FENCE_OFF;
+  plain = node.fence == TL_FENCE_OFF;
+  facts = node.facts;
   node_status_clear (&node);
-  return lacks;
+  if (!plain)
+    return -1;
+  if (o->accept_loss) {
+    if (facts.presence == TL_NODE_ANSWERS && !peer_serves (&facts))
+      lost_logs_find (o);
+    return -1;
+  }
+  if (facts.connected && !peer_serves (&facts))
+    return -1;
+  return options_refuse (
+      o,
+      "%s--fence COMMAND or --fenced is required without takeover=: two "
+      "machines that import a pool destroy it",
+      facts.connected ? "the peer is Primary, so run this there; if its "
+                        "machine has failed, "
+                      : "");
 }
 
 static int
@@ -136,10 +157,9 @@ run_verb (const struct arguments *arguments, const char *verb, char **words,
                  o.volume, o.volume);
   if (o.program == PROGRAM_POOLS && !host_has_program ("zpool"))
     return o.drain ? TL_DONE : stop (TL_FAILED, "zpool is not installed here");
-  if (lacks_fence (&o))
-    return options_refuse (
-        &o, "--fence COMMAND or --fenced is required without takeover=: two "
-            "machines that import a pool destroy it");
+  status = prepare_failover (&o);
+  if (status != -1)
+    return status;
   if (o.follow && !o.dry_run)
     historian_start (&(struct historian_order){o.volume, o.control, o.config});
   return o.notify ? notified (&o) : agent_run (&o);

@@ -30,9 +30,9 @@ skip (struct agent *a, struct tl_decision decision)
   else if (decision.reason == TL_BECAUSE_NOT_EXPORTED)
     lack (a->missing,
           "pool %s was not exported by %s; once the other machine is off, run "
-          "twinlog failover %s --fenced --pool %s",
+          "twinlog failover %s --fenced",
           name, pool->is.hostname[0] ? pool->is.hostname : "its last machine",
-          a->options.volume, SHELL_WORD (name));
+          a->options.volume);
   else
     lack (a->missing, "pool %s is not served: %s", name,
           tl_reason_text (decision.reason));

@@ -43,8 +43,7 @@ goal_begin (struct agent *a)
     return stop (a->node.trouble.status == TL_UNREACHABLE ? TL_UNREACHABLE
                                                           : TL_FAILED,
                  "%s", a->node.trouble.text);
-  a->facts.task.named =
-      by_hand && (a->options.n_pools > 0 || a->facts.fence == TL_FENCE_OFF);
+  a->facts.task.named = by_hand && a->options.n_pools > 0;
   pools_add_typed (a);
   return TL_DONE;
 }
@@ -64,8 +63,15 @@ explain (struct agent *a, struct tl_decision end)
     return stop (TL_REFUSED, "the peer is Primary and connected: for a planned "
                              "move use twinlog move");
   case TL_BECAUSE_POOL_LIVES:
-  case TL_BECAUSE_POOLS_UNKNOWN:
   case TL_BECAUSE_PEER_UNREPORTED:
+    if (a->facts.fence == TL_FENCE_OFF)
+      return stop (
+          TL_REFUSED,
+          "a machine %s the pool imported, with its writes: see \"A "
+          "blocked pool\" in nbdkit-twinlog-plugin(1). Nothing was changed",
+          end.reason == TL_BECAUSE_POOL_LIVES ? "still has" : "may have");
+    [[fallthrough]];
+  case TL_BECAUSE_POOLS_UNKNOWN:
   case TL_BECAUSE_PEER_IS_EARLIER:
   case TL_BECAUSE_READS_SPOOL:
     return stop (TL_REFUSED, "%s. Nothing was changed",
@@ -77,8 +83,7 @@ explain (struct agent *a, struct tl_decision end)
     return stop (TL_FAILED, "pool %s: %s; check its name, and --search",
                  pool->is.name, tl_reason_text (end.reason));
   case TL_BECAUSE_LACKS_WRITES:
-    if (a->facts.fence != TL_FENCE_OFF &&
-        tl_takeover_lacks_writes (&a->facts.node))
+    if (tl_takeover_lacks_writes (&a->facts.node))
       return loss_refuse (a);
     if (a->options.dry_run)
       inform ("%s", text_in (a->node.json, "may-promote-reason"));
@@ -263,6 +268,18 @@ list_pools (struct agent *a)
   return kernel.read && kernel.n == 0;
 }
 
+/* The switchover would be refused, but only after the export. */
+static bool
+has_other_client (struct agent *a)
+{
+  if (a->facts.node.role != TL_PRIMARY || a->facts.fence != TL_FENCE_OFF ||
+      a->node.clients <= a->facts.host.device || a->facts.n_pools == 0)
+    return false;
+  snprintf (a->holder, sizeof a->holder,
+            "another NBD client has the volume; disconnect it");
+  return true;
+}
+
 /* A stop of the agent has no choice, and a dry run may precede the holder's
  * end.
  */
@@ -270,7 +287,8 @@ static void
 find_holder (struct agent *a, enum tl_goal goal)
 {
   bool held = !a->options.force &&
-              (goal == TL_GOAL_MOVE || a->options.follow) && pools_are_held (a);
+              (goal == TL_GOAL_MOVE || a->options.follow) &&
+              (has_other_client (a) || pools_are_held (a));
 
   if (held && a->options.dry_run)
     inform ("a pool is busy, and could not move now: %s", a->holder);

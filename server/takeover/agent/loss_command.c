@@ -47,6 +47,8 @@ is_starting (struct tl_decision decision)
 static bool
 asks_peer (struct agent *a)
 {
+  if (a->facts.fence == TL_FENCE_OFF)
+    return false;
   if (a->options.n_pools == 0)
     return announce (a, "asking the other machine, through twinlog-pools on "
                         "both, to accept the loss if it has the better copy");
@@ -102,6 +104,8 @@ await_peer (struct agent *a)
 static void
 find_pools (struct agent *a)
 {
+  if (a->facts.fence == TL_FENCE_OFF) /* lost_logs_find has named them */
+    return;
   a->facts.task.named = false;
   claims_recall (a);
   report_borrow_pools (a);
@@ -128,6 +132,8 @@ goal_accept_loss (struct agent *a)
     if ((a->options.dry_run && !is_starting (end)) ||
         a->facts.progress.promoted)
       break;
+    if (end.reason == TL_BECAUSE_PEER_SERVES && a->facts.fence == TL_FENCE_OFF)
+      return stop (TL_REFUSED, "the peer is Primary: run this command there");
     if (end.reason == TL_BECAUSE_PEER_SERVES)
       return await_peer (a);
     node_look (a);
@@ -135,7 +141,8 @@ goal_accept_loss (struct agent *a)
                                      : end.reason == TL_BECAUSE_ACCEPTS_LOSS &&
                                            a->facts.node.view != view;
   }
-  if (end.reason == TL_BECAUSE_SERVES && a->facts.n_pools == 0)
+  if (end.reason == TL_BECAUSE_SERVES && a->facts.n_pools == 0 &&
+      a->facts.fence != TL_FENCE_OFF)
     return stop (TL_FAILED, "the volume names no pool, so none was imported: "
                             "see \"The log is lost\" in twinlog-recovery(7)");
   return goal_end (a, end);

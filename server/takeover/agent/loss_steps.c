@@ -68,7 +68,8 @@ loss_accept (struct agent *a, bool fenced)
     describe (a, text, sizeof text);
   if (!announce_as (TL_WARNING, a, "promoting this node: %s", text))
     return TL_RESULT_DONE;
-  if (!lossless && !record (a))
+  /* Only an agent shows the record. */
+  if (!lossless && a->facts.fence != TL_FENCE_OFF && !record (a))
     return fail (a, TL_FAILED,
                  "the loss is not accepted without a record of it; "
                  "correct that, and run this again");

@@ -67,6 +67,15 @@ spool_is_filled (const struct tl_takeover *t)
 }
 
 static bool
+peer_lacks_pools (const struct tl_takeover *t)
+{
+  for (unsigned p = 0; p < t->n_pools && t->node.connected; p++)
+    if (!t->pools[p].progress.settled && t->pools[p].on_peer != TL_NO)
+      return false;
+  return true;
+}
+
+static bool
 peer_has_reported (const struct tl_takeover *t)
 {
   for (unsigned p = 0; p < t->n_pools && t->node.connected; p++)
@@ -156,7 +165,8 @@ promote (struct agent *a, unsigned flags, bool aloud)
 static void
 begin_attach (struct agent *a)
 {
-  if (a->attaching || !announce (a, "attaching the volume"))
+  if (a->attaching || a->node.plain_device ||
+      !announce (a, "attaching the volume"))
     return;
   machine_begin_attach ();
   a->attaching = true;
@@ -218,6 +228,21 @@ switch_over (struct agent *a, unsigned flags)
                "the role was not handed over");
 }
 
+/* Without takeover=, the peer's node reports.  If its machine has just been
+ * switched off, the connection lasts for the deadline.
+ */
+static void
+await_report (struct agent *a)
+{
+  if (!announce (a, "waiting until the other machine reports its pools") ||
+      !await (a, is_connected, REPORT_WAIT))
+    return;
+  if (tl_takeover_asks_node (&a->facts))
+    await (a, peer_lacks_pools, a->node.deadline + 3000);
+  else
+    await (a, peer_has_reported, PATIENCE);
+}
+
 static void
 await_step (struct agent *a, enum tl_step step)
 {
@@ -232,9 +257,7 @@ await_step (struct agent *a, enum tl_step step)
   } else if (step == TL_STEP_AWAIT_INSPECTION) {
     await_inspection (a);
   } else if (step == TL_STEP_AWAIT_REPORT) {
-    if (announce (a, "waiting until the other machine reports its pools") &&
-        await (a, is_connected, REPORT_WAIT))
-      await (a, peer_has_reported, PATIENCE);
+    await_report (a);
   } else if (announce (a,
                        "waiting up to %d s until the peer's spool is in sync",
                        spool) &&
@@ -251,10 +274,6 @@ role_step (struct agent *a, enum tl_step step)
   unsigned fenced = a->facts.task.power == TL_POWER_OFF ? TL_FENCED : 0;
 
   switch (step) {
-  case TL_STEP_DEGRADE:
-    if (announce (a, "the peer was stopped: running degraded, with one copy"))
-      tell (TL_CMD_DEGRADE, TL_FENCED | TL_IF_STOPPED, true);
-    return TL_RESULT_DONE;
   case TL_STEP_PROBE:
     inform (
         "the peer seems to be connected: asking it, to take over if it is not");

@@ -14,9 +14,6 @@ failover (struct agent *a)
   status = goal_begin (a);
   if (status != TL_DONE)
     return status;
-  if (o->accept_loss && a->facts.fence == TL_FENCE_OFF)
-    return stop (TL_USAGE, "--accept-loss needs takeover=: see \"Both machines "
-                           "crashed\" in nbdkit-twinlog-plugin(1)");
   a->facts.task.grace = o->grace > 0;
   a->facts.task.power = o->fenced  ? TL_POWER_OFF
                         : o->fence ? TL_POWER_COMMAND

@@ -88,6 +88,8 @@ run_import (struct agent *a, struct tl_decision decision, int lock)
       .with_volumes = fenced,
       .forced = decision.step == TL_STEP_IMPORT_FORCED,
       .without_log = decision.reason == TL_BECAUSE_LOG_LOST,
+      .blank_log =
+          tl_takeover_labels_log (&a->facts, &a->pool_facts[decision.pool]),
       .lock = lock};
   struct outcome end;
 

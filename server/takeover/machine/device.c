@@ -18,7 +18,8 @@ machine_volume_path (void)
 enum device_use
 machine_volume_use (char who[256])
 {
-  int device = device_find (here.options.volume);
+  int device = here.plain_device ? device_parse (basename (here.log_device))
+                                 : device_find (here.options.volume);
 
   if (device < 0)
     return DEVICE_ABSENT;

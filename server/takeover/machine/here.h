@@ -16,6 +16,7 @@ struct here {
   struct options options;
   struct in_force settings;
   char log_device[DISK_PATH_SIZE];
+  bool plain_device; /* LOG_DEVICE is nbd-client's */
 };
 
 extern struct here here;
@@ -70,6 +71,11 @@ bool datasets_reset_stale (const char *pool, const char *names);
 
 /* Does import -m free the first block of each log, and erase its header? */
 enum tl_fact datasets_import_frees_logs (void);
+
+/* import.c: the vdevs of the pools that are not imported, with paths and GUIDs.
+ */
+struct outcome import_list (const struct import_order *order,
+                            struct listing *listing);
 
 /* blank_log.c: PATH leads to an empty device with the label of this LEAF of
  * POOL.  The result is its descriptor, or -1 with errno.

@@ -1,5 +1,6 @@
 /* zpool import. */
 #include "machine/here.h"
+#include "machine/lost_logs.h"
 
 #include <glob.h>
 #include <inttypes.h>
@@ -43,6 +44,9 @@ prepare (struct command *command, const struct import_order *order,
     add (command, options[i]);
   if (order->with_volumes)
     glob ("/dev/disk/by-id/twinlog-*", 0, NULL, &command->logs);
+  else if (here.plain_device && !order->use) /* no directory has a link to it */
+    glob (host_path ("/dev/%s{,p*}", basename (here.log_device)), GLOB_BRACE,
+          NULL, &command->logs);
   for (size_t i = 0; i < command->logs.gl_pathc; i++)
     add_device (command, command->logs.gl_pathv[i]);
   for (unsigned i = 0; order->use && i < pool->n; i++)
@@ -87,9 +91,8 @@ list (const struct import_order *order, const char *naming,
   return finish (&command, &run);
 }
 
-/* The vdevs of the pool that is not imported, with paths and GUIDs. */
-static struct outcome
-list_vdevs (const struct import_order *order, struct listing *listing)
+struct outcome
+import_list (const struct import_order *order, struct listing *listing)
 {
   struct outcome end = list (order, "ZPOOL_VDEV_NAME_PATH=1", listing);
   struct listing guids = {0};
@@ -171,7 +174,7 @@ claim_logs (const struct import_order *order)
 {
   const struct labelled *pool = order->pool;
   struct listing all;
-  struct outcome end = list_vdevs (order, &all);
+  struct outcome end = import_list (order, &all);
   int *blanks = allocate (all.n, sizeof *blanks);
   bool any = false, others = false;
 
@@ -209,21 +212,34 @@ claim_logs (const struct import_order *order)
   return end;
 }
 
+static struct outcome
+label_logs (const struct import_order *order)
+{
+  struct listing all;
+  struct outcome end = import_list (order, &all);
+
+  if (end.status == 0)
+    end = lost_logs_label (order->pool, &all);
+  listing_clear (&all);
+  return end;
+}
+
 struct outcome
 machine_import (const struct import_order *order)
 {
   struct command command;
+  struct outcome end = {0};
   struct run run;
 
   /* Until the process ends: mounts and services await transaction groups too.
    */
   scan_time_lower ();
-  if (order->without_log && datasets_import_frees_logs () != TL_NO) {
-    struct outcome end = claim_logs (order);
-
-    if (end.status != 0)
-      return end;
-  }
+  if (order->blank_log)
+    end = label_logs (order);
+  else if (order->without_log && datasets_import_frees_logs () != TL_NO)
+    end = claim_logs (order);
+  if (end.status != 0)
+    return end;
   run = prepare (&command, order,
                  order->without_log ? WORDS ("-m", USUAL) : WORDS (USUAL));
   run_aloud (&run);

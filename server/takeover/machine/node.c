@@ -1,5 +1,6 @@
 /* The volume's node, its settings in force, and its arbiter. */
 #include "machine/here.h"
+#include "attach/device.h"
 #include "history/historian.h"
 #include "query/control.h"
 #include "query/facts.h"
@@ -64,6 +65,30 @@ look_for_node (struct tl_node_facts *node)
   volume_list_clear (&list);
 }
 
+/* The commands use a device of nbd-client in place of their own.  Each of its
+ * connections counts as a client of the node.
+ */
+static void
+find_device (const json_t *node, struct node_status *status)
+{
+  int plain = volume_status_of (node).plain_device;
+  char name[DEVICE_NAME_SIZE], queue[32];
+
+  here.plain_device = plain != -1;
+  if (here.plain_device)
+    snprintf (name, sizeof name, "/dev/nbd%d", plain);
+  else
+    device_name_path (here.options.volume, name);
+  snprintf (here.log_device, sizeof here.log_device, "%s",
+            host_path ("%s", name));
+  for (unsigned i = 1; here.plain_device && status->clients > 1; i++) {
+    snprintf (queue, sizeof queue, "mq/%u/cpu_list", i);
+    if (!device_get (plain, queue, name, sizeof name))
+      break;
+    status->clients--;
+  }
+}
+
 void
 machine_node (struct node_status *status)
 {
@@ -80,6 +105,8 @@ machine_node (struct node_status *status)
   else if (node && in_force_loaded (control, node) != here.settings.loaded)
     machine_configure (error);
   node_status_parse (node, status);
+  if (node)
+    find_device (node, status);
   json_decref (node);
   status->facts = facts;
   status->trouble = trouble;

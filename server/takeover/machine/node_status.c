@@ -76,6 +76,8 @@ node_status_parse (json_t *node, struct node_status *status)
   status->size = (uint64_t)volume->size;
   status->keys = keys_of_status (*volume);
   status->clients = volume->clients;
+  status->plain_device = volume->plain_device != -1;
+  status->peer_pools = json_incref ((json_t *)volume->peer_pools);
   status->deadline = (int64_t)(volume->deadline * 1000);
   status->since_peer = volume->since_peer;
   status->spool_protects =

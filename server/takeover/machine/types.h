@@ -138,6 +138,7 @@ struct node_status {
   const struct tl_node_config *config; /* in force; NULL: there is no file */
   bool resized;                        /* the file has another size= */
   bool device;                         /* the volume is attached */
+  bool plain_device;                   /* ... by nbd-client */
   bool answers;
   struct outcome trouble; /* why not, with an exit status */
 
@@ -157,6 +158,8 @@ struct node_status {
   bool takes_reports, knows_marks;  /* by its release */
   struct tl_agent_report own, peer; /* each with a reference to its JSON */
 
+  json_t *peer_pools; /* as in struct volume_status, with a reference */
+
   /* The problems of the other machine, and TL_FINDING_MOVE_ONLY. */
   struct tl_findings peer_findings;
   struct tl_findings own_findings; /* those of this machine and of the pair */
@@ -174,10 +177,24 @@ node_status_clear (struct node_status *status)
 {
   json_decref (status->own.json);
   json_decref (status->peer.json);
+  json_decref (status->peer_pools);
   json_decref (status->json);
   *status = (struct node_status){0};
   agent_report_decode (NULL, &status->own);
   status->peer = status->own;
+}
+
+/* Has the kernel of the connected peer a pool of this NAME? */
+static inline enum tl_fact
+node_status_peer_has (const struct node_status *status, const char *name)
+{
+  const json_t *pool;
+  size_t i;
+
+  json_array_foreach (status->peer_pools, i, pool)
+    if (strcmp (json_string_value (pool) ?: "", name) == 0)
+      return TL_YES;
+  return status->peer_pools ? TL_NO : TL_UNKNOWN;
 }
 
 static inline enum tl_fact
@@ -254,6 +271,7 @@ struct import_order {
   bool with_volumes; /* search the twinlog devices too */
   bool forced;       /* -f */
   bool without_log;  /* -m */
+  bool blank_log;    /* W14: first label the volume as its log */
   int lock;
 };
 

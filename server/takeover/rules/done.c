@@ -99,6 +99,10 @@ tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
     t->progress.promote_refused = true;
     return true;
   }
+  if (flag == &t->progress.promoted && tl_takeover_asks_node (t))
+    t->progress.peer_returns = t->node.connected;
+  if (decision.step == TL_STEP_ATTACH)
+    t->progress.device_is_new = !t->host.device && !t->task.dry_run;
   if (decision.step == TL_STEP_POWER_OFF && done && t->node.role == TL_PRIMARY)
     t->memory.powered_off_in = t->node.view;
   *flag = done;

@@ -42,12 +42,30 @@ tl_takeover_loss_is_known (const struct tl_node_facts *node)
   return takeover_log_is_lost (node) && node->may_accept_loss;
 }
 
+static enum tl_fact
+peer_node_has_a_pool (const struct tl_takeover *t)
+{
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].on_peer != TL_NO)
+      return t->pools[p].on_peer;
+  return TL_NO;
+}
+
+/* Without takeover=, the labels in a valid spool name the pools later. */
+static bool
+needs_pools (const struct tl_takeover *t)
+{
+  return t->fence != TL_FENCE_OFF || !t->node.may_promote_restored;
+}
+
 /* If only the nodes have crashed, ZFS still has the writes in its memory. */
 static enum tl_fact
 peer_has_a_pool (const struct tl_takeover *t)
 {
   const struct tl_imports *imports = &t->peer.report.imports;
 
+  if (tl_takeover_asks_node (t))
+    return peer_node_has_a_pool (t);
   if (!tl_takeover_peer_has_agent (t))
     return TL_UNKNOWN;
   for (unsigned i = 0; i < imports->n; i++) {
@@ -92,7 +110,7 @@ objection (const struct tl_takeover *t)
   if (node->connected && !node->may_accept_loss &&
       (!t->task.forced || node->peer_disk == TL_DISK_RESTORED))
     return decide (TL_STEP_WAIT, TL_BECAUSE_BETTER_COPY);
-  if (t->n_pools == 0 ||
+  if ((t->n_pools == 0 && needs_pools (t)) ||
       (t->n_pools > TL_MARK_POOLS && !node->restored_confirmed))
     return decide (TL_STEP_REFUSE, TL_BECAUSE_POOLS_UNKNOWN);
   return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
@@ -101,9 +119,10 @@ objection (const struct tl_takeover *t)
 bool
 takeover_accepts_loss (const struct tl_takeover *t)
 {
-  return t->fence != TL_FENCE_OFF &&
-         (t->task.accepts_loss ||
-          (t->peer.report.accepts_loss && tl_takeover_peer_has_agent (t)));
+  if (t->fence == TL_FENCE_OFF)
+    return t->task.accepts_loss;
+  return t->task.accepts_loss ||
+         (t->peer.report.accepts_loss && tl_takeover_peer_has_agent (t));
 }
 
 struct tl_decision
@@ -140,11 +159,19 @@ takeover_accept_loss (const struct tl_takeover *t)
       return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_NO_DISKS, p};
     found = found || t->pools[p].layout.txg != 0;
   }
-  if (!found)
+  if (!found && needs_pools (t))
     return decide (TL_STEP_REFUSE, TL_BECAUSE_NO_DISKS);
   return decide (t->node.connected ? TL_STEP_ACCEPT_LOSS
                                    : TL_STEP_ACCEPT_LOSS_FENCED,
                  TL_BECAUSE_ACCEPTS_LOSS);
+}
+
+bool
+tl_takeover_labels_log (const struct tl_takeover *t,
+                        const struct tl_pool_facts *pool)
+{
+  return tl_takeover_asks_node (t) && t->task.accepts_loss &&
+         pool->log.txg == 0;
 }
 
 /* None of these steps counts towards the fence. */

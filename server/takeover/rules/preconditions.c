@@ -41,7 +41,8 @@ check_import (const struct tl_takeover *t, struct tl_decision next)
   bool reserves = t->fence == TL_FENCE_RESERVATION;
   bool peer_lacks = peer_is_off (t) ||
                     t->memory.powered_off_in == t->node.view ||
-                    tl_takeover_peer_has (t, pool) == TL_NO;
+                    tl_takeover_peer_has (t, pool) == TL_NO ||
+                    (tl_takeover_asks_node (t) && pool->on_peer == TL_NO);
 
   ASSERT (t->node.role == TL_PRIMARY && t->progress.log_read);
   ASSERT (pool->place == TL_POOL_AWAY && !pool->progress.settled);
@@ -115,9 +116,6 @@ check_step (const struct tl_takeover *t, struct tl_decision next)
   const struct tl_node_facts *node = &t->node;
 
   switch (next.step) {
-  case TL_STEP_DEGRADE:
-    ASSERT (node->role == TL_PRIMARY && node->peer_stopped);
-    return NULL;
   case TL_STEP_PROMOTE_FENCED:
     ASSERT (node->role != TL_PRIMARY && peer_is_off (t));
     return NULL;

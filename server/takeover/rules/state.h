@@ -81,6 +81,8 @@ struct tl_pool_facts {
   bool identified; /* the pool that is here is this one, and no namesake */
   bool suspended;  /* it is here, serves nobody, and cannot be exported */
 
+  enum tl_fact on_peer; /* by name, in the kernel of the connected peer */
+
   /* Observed on its disks, and on the volume. */
   enum tl_label label;
   struct tl_layout layout;
@@ -121,6 +123,7 @@ struct tl_progress {
   bool inspection_awaited;
   bool promoted, promote_refused;
   bool confirmed, powered_off;
+  bool device_is_new; /* the volume had none before this attach */
   bool attach_begun, attached, log_read, imported, drained, served;
   bool withdrawn, detached, given;
 };

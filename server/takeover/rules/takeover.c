@@ -96,7 +96,7 @@ import_by_command (const struct tl_takeover *t,
 static bool
 drops_log (const struct tl_takeover *t)
 {
-  return t->node.mark.kind == TL_MARK_LOST;
+  return t->node.mark.kind == TL_MARK_LOST && t->fence != TL_FENCE_OFF;
 }
 
 /* A machine that was fenced has an old state of the pool in its memory, even if
@@ -107,6 +107,9 @@ keep_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   if (pool->suspended)
     return decide (TL_STEP_SKIP, TL_BECAUSE_POOL_SUSPENDED);
+  /* It has another device open, such as nbd-client's of an earlier nbdkit. */
+  if (tl_takeover_asks_node (t) && t->progress.device_is_new)
+    return decide (TL_STEP_SKIP, TL_BECAUSE_LOG_DEAD);
   if (t->fence == TL_FENCE_RESERVATION) {
     if (!pool->progress.scanned)
       return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
@@ -182,8 +185,7 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
    */
   if (t->host.aborting)
     return decide (TL_STEP_SKIP, TL_BECAUSE_ABORTING);
-  if (!pool->progress.scanned &&
-      !(off && t->task.named && t->fence != TL_FENCE_RESERVATION))
+  if (!pool->progress.scanned)
     return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
   reason = objection (t, pool, off);
   if (reason != TL_BECAUSE_NONE)
@@ -192,6 +194,18 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
       pool->progress.stage == TL_FENCE_BEGINS && !off &&
       !t->progress.report_awaited && may_have_stayed (t, pool))
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
+  /* F10.  A node that is no primary imports nothing, so its "no" stays true.
+   * Its "yes" outweighs the operator's word that its machine is off.
+   */
+  if (tl_takeover_asks_node (t)) {
+    if (pool->on_peer == TL_NO)
+      return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+    if ((t->node.connected || t->progress.peer_returns) &&
+        !t->progress.report_awaited)
+      return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
+    if (pool->on_peer == TL_YES && !t->task.dry_run)
+      return decide (TL_STEP_SKIP, TL_BECAUSE_PEER_HAS_POOL);
+  }
   if (off && t->fence != TL_FENCE_RESERVATION)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
   if (t->fence != TL_FENCE_RESERVATION && peer_still_imports (t, pool))

@@ -83,6 +83,14 @@ bool tl_takeover_peer_reports (const struct tl_takeover *takeover);
 enum tl_fact tl_takeover_peer_has (const struct tl_takeover *takeover,
                                    const struct tl_pool_facts *pool);
 
+/* F10: does ON_PEER decide on an import, in place of an agent's report? */
+static inline bool
+tl_takeover_asks_node (const struct tl_takeover *takeover)
+{
+  return takeover->fence == TL_FENCE_OFF &&
+         takeover->task.goal == TL_GOAL_FAILOVER;
+}
+
 /* What the watcher records as IMPORTED_TXG now.  An attempt also records the
  * labels' transaction group before it imports an exported pool.
  */
@@ -181,6 +189,10 @@ bool tl_takeover_loss_is_known (const struct tl_node_facts *node);
 
 /* W10: may the next import of the pools be one without their logs? */
 bool tl_takeover_may_drop_log (const struct tl_takeover *takeover);
+
+/* W14: does the import of POOL first label the blank volume as its log? */
+bool tl_takeover_labels_log (const struct tl_takeover *takeover,
+                             const struct tl_pool_facts *pool);
 
 /* W10: is a node in reach still reading its spool? */
 bool tl_takeover_spool_is_read (const struct tl_node_facts *node);

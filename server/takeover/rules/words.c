@@ -9,7 +9,6 @@ tl_step_word (enum tl_step step)
       [TL_STEP_WAIT] = "wait",
       [TL_STEP_REFUSE] = "refuse",
       [TL_STEP_SKIP] = "refuse",
-      [TL_STEP_DEGRADE] = "degrade",
       [TL_STEP_PROBE] = "promote",
       [TL_STEP_AWAIT_SILENCE] = "wait",
       [TL_STEP_AWAIT_GRACE] = "wait",
@@ -80,8 +79,6 @@ static const struct {
                                  "this node may lack acknowledged writes"},
     [TL_BECAUSE_SUSPENDED] = {"suspended", "the volume is suspended"},
     [TL_BECAUSE_BUSY] = {"busy", "a failover or a move is in progress"},
-    [TL_BECAUSE_PEER_STOPPED] = {"peer-stopped",
-                                 "the peer has shut down cleanly"},
     [TL_BECAUSE_PEER_BEHIND] = {"peer-behind",
                                 "the peer is not ready to take over"},
     [TL_BECAUSE_PEER_SPOOL_FILLS] = {"peer-spool-fills",
@@ -96,6 +93,9 @@ static const struct {
                                  "the other machine has not exported the pool"},
     [TL_BECAUSE_IMPORTING] = {"importing",
                               "an earlier import has not finished"},
+    [TL_BECAUSE_PEER_HAS_POOL] = {"peer-has-pool",
+                                  "the other machine is running, and still has "
+                                  "it imported; switch that machine off"},
     [TL_BECAUSE_PEER_IMPORTS] =
         {"peer-imports", "the other machine last reported an unfinished import "
                          "of the pool; see twinlog-pools there"},
@@ -178,6 +178,9 @@ static const struct {
          "8: " TL_STOP_CLIENTS ", then run twinlog failover with --accept-loss "
          "and --pool; if no pool has its "
          "log here, run twinlog promote with --force"},
+    [TL_BECAUSE_LOG_DEAD] = {"log-dead",
+                             "it is imported, but its log device is dead; see "
+                             "\"A blocked pool\" in nbdkit-twinlog-plugin(1)"},
     [TL_BECAUSE_LOG_REMOVED] = {"log-removed",
                                 "the pool has given up its log on the volume"},
     [TL_BECAUSE_LOG_IN_DOUBT] = {"log-in-doubt",

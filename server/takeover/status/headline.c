@@ -85,6 +85,15 @@ draft_quote_kind (struct draft *d, enum tl_finding kind)
 /* ---- Actions that several states share ---- */
 
 void
+draft_fail_over (struct draft *d, const char *node, const char *options)
+{
+  size_t used = strlen (d->is->action);
+
+  snprintf (d->is->action + used, HEADLINE_TEXT - used,
+            "on %s, run: twinlog failover %s%s", node, d->volume, options);
+}
+
+void
 draft_repair_arbiter (struct draft *d)
 {
   draft_add_status (d, text_in (d->json, "arbiter-reason"));
@@ -182,6 +191,8 @@ headline_of (const struct takeover_status *node, int64_t now,
                     .is = headline};
 
   *headline = (struct headline){0};
+  d.plain = !d.takeover && !volume->parameters.serve_address &&
+            !node->own.has_step && !node->peer.has_step;
   if (d.facts->role == TL_PRIMARY) {
     d.serving = d.here;
     d.standby = d.peer;

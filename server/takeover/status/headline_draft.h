@@ -20,6 +20,7 @@ struct draft {
   const json_t *json;
   const char *volume, *here, *peer;
   bool takeover;
+  bool plain; /* no agent runs or is expected, so nobody watches a pool */
 
   /* SERVING and STANDBY are NULL if this node sees no primary. */
   const char *serving, *standby;
@@ -44,6 +45,9 @@ void draft_quote (struct draft *d, struct status_finding finding);
 
 /* Quote the first finding of that KIND, if there is one. */
 bool draft_quote_kind (struct draft *d, enum tl_finding kind);
+
+/* For a plain pair: the failover on NODE, with OPTIONS. */
+void draft_fail_over (struct draft *d, const char *node, const char *options);
 
 void draft_repair_arbiter (struct draft *d);
 void draft_split_brain (struct draft *d);

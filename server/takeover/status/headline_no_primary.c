@@ -31,6 +31,43 @@ repeat_advice (struct draft *d)
   ACTION (d, "on %s, %s", d->here, text_in (d->json, "may-promote-reason"));
 }
 
+/* With an arbiter or on-partner-loss=continue, the silent peer may have the
+ * only copy, and the core's advice keeps it on.
+ */
+static bool
+fails_over_alone (struct draft *d)
+{
+  const struct tl_node_facts *facts = d->facts;
+
+  if (!d->plain || !facts->may_promote_fenced ||
+      facts->policy == TL_POLICY_CONTINUE)
+    return false;
+  ACTION (d,
+          "if %s is up, start its node or repair the replication link; "
+          "otherwise switch it off, and ",
+          d->peer);
+  draft_fail_over (d, d->here, " --fenced");
+  return true;
+}
+
+/* The failover itself refuses a pool that the other machine still has. */
+static void
+plain_without_primary (struct draft *d)
+{
+  if (d->facts->may_promote)
+    draft_fail_over (d, d->here, "");
+  else if (is_current (d->facts->peer_disk))
+    draft_fail_over (d, d->peer, "");
+  else if (d->facts->may_accept_loss) {
+    STATUS (d, "%s, as after a crash of both machines",
+            d->facts->restored_lossless
+                ? "only the spool has the writes"
+                : "the last acknowledged writes may be lost");
+    draft_fail_over (d, d->here, " --accept-loss");
+  } else
+    repeat_advice (d);
+}
+
 /* A silent peer may be serving. */
 static void
 alone (struct draft *d)
@@ -46,7 +83,9 @@ alone (struct draft *d)
   else if (d->facts->reads_spool) {
     draft_add_status (d, "the node is reading its spool");
     draft_wait (d);
-  } else if (d->facts->may_promote)
+  } else if (fails_over_alone (d))
+    return;
+  else if (d->facts->may_promote)
     promote (d, d->here);
   else if (d->facts->arbiter_fails && d->facts->view != 0) {
     draft_repair_arbiter (d);
@@ -157,6 +196,8 @@ connected (struct draft *d)
     draft_wait (d);
   } else if (facts->arbiter_fails)
     draft_repair_arbiter (d);
+  else if (d->plain)
+    plain_without_primary (d);
   else if (d->takeover && tl_takeover_lacks_writes (facts) &&
            !facts->restored_lossless)
     lost_log (d);

@@ -68,12 +68,8 @@ state_of (const struct draft *d)
   /* A switchover suspends the volume. */
   if (d->facts->suspended && told != TL_CLIENTS_CHANGING)
     return TL_CLIENTS_NOT_SERVED;
-  /* Without an agent, the volume is all that there is to serve. */
   if (d->service->has_pool == TL_UNKNOWN)
-    return d->takeover || d->node->volume.parameters.serve_address ||
-                   d->node->own.has_step || d->node->peer.has_step
-               ? TL_CLIENTS_UNKNOWN
-               : TL_CLIENTS_SERVED;
+    return TL_CLIENTS_UNKNOWN;
   if (!d->report.clients.reported)
     return earlier_state (d);
   /* The report is older than the promotion. */
@@ -94,9 +90,10 @@ suspended (struct draft *d)
     ACTION (d, "follow " RECIPE ("The spool has failed"));
   else if (!d->facts->connected)
     ACTION (d,
-            "boot %s, or repair the replication link; if it stays away, "
-            "follow \"Degrading by hand\" in nbdkit-twinlog-plugin(1)",
-            d->peer);
+            "boot %s, or repair the replication link; if it stays away, %s"
+            "on %s, run: twinlog degrade %s --fenced",
+            d->peer, d->facts->arbiter ? "" : "switch it off, and ", d->here,
+            d->volume);
   else
     draft_wait (d);
 }
@@ -303,7 +300,7 @@ describe_state (struct draft *d)
   case TL_CLIENTS_STOPPED:
     return stopped (d);
   case TL_CLIENTS_UNKNOWN:
-    return unknown (d);
+    return d->plain ? draft_served (d) : unknown (d);
   default:
     return failing (d);
   }

@@ -1,11 +1,14 @@
-/* The headline of a pair that serves its clients: the most serious concern. */
+/* The headline of a pair that serves its clients, or of a plain pair whose
+ * volume works: the most serious concern.
+ */
 #include "status/headline_draft.h"
 
 static void
 but (struct draft *d, enum headline_level level, const char *concern)
 {
   d->is->level = level;
-  TITLE (d, "served by %s, %s", d->serving, concern);
+  TITLE (d, "%s %s, %s", d->plain ? "primary" : "served by", d->serving,
+         concern);
 }
 
 static bool
@@ -43,10 +46,13 @@ standby_is_away (struct draft *d)
   draft_add_since (d, d->node->volume.since_peer);
   STATUS (d, "%s %s", d->peer,
           d->facts->peer_stopped ? "has stopped its node" : "does not answer");
-  ACTION (d,
-          "boot %s; if it is up, check the replication link, and run on %s: "
-          "systemctl start twinlog@%s",
-          d->peer, d->peer, d->volume);
+  if (d->plain)
+    ACTION (d, "start the node on %s, or repair the replication link", d->peer);
+  else
+    ACTION (d,
+            "boot %s; if it is up, check the replication link, and run on %s: "
+            "systemctl start twinlog@%s",
+            d->peer, d->peer, d->volume);
   return true;
 }
 
@@ -111,7 +117,6 @@ static bool
 has_trouble (struct draft *d)
 {
   const json_t *through = json_object_get (d->json, "write-through");
-  const json_t *spool = json_object_get (d->json, "spool");
   char trouble[HEADLINE_TEXT] = "", failed[64] = "";
 
   if (text_in (d->json, "trouble")[0])
@@ -122,12 +127,8 @@ has_trouble (struct draft *d)
   return (status_says (through, "state", "refused") &&
           warn (d, text_in (through, "text"),
                 RECIPE ("When write-through is refused"))) ||
-         warn (d, text_in (spool, "repair"),
-               RECIPE ("XFS or ext4 is at risk")) ||
          warn (d, trouble, RECIPE ("Texts after trouble:")) ||
-         warn (d, failed, RECIPE ("The spool has failed")) ||
-         warn (d, text_in (spool, "lag-warning"),
-               RECIPE ("XFS or ext4 is at risk"));
+         warn (d, failed, RECIPE ("The spool has failed"));
 }
 
 static bool
@@ -160,13 +161,39 @@ writes_through (struct draft *d)
   return true;
 }
 
+/* After a boot or a promotion, no pool has its log until somebody attaches it.
+ */
+static bool
+is_unused (struct draft *d)
+{
+  const struct volume_status *volume = &d->node->volume;
+
+  if (!d->plain ||
+      (d->facts->role == TL_PRIMARY ? volume->clients > 0
+                                    : volume->peer_has_clients != TL_NO))
+    return false;
+  but (d, d->facts->copies < 2 ? HEADLINE_WARNING : HEADLINE_NOTICE,
+       "NOT ATTACHED");
+  STATUS (d, "no NBD client uses the volume");
+  ACTION (d, "if it is the log of a pool, %s",
+          d->facts->connected ? "" : "switch the other machine off, and ");
+  draft_fail_over (d, d->serving, d->facts->connected ? "" : " --fenced");
+  return true;
+}
+
 void
 draft_served (struct draft *d)
 {
-  if (split_brain (d) || standby_is_away (d) || standby_resyncs (d) ||
-      arbiter_fails (d) || not_ready (d) || lost_writes (d) ||
-      has_trouble (d) || has_warning (d) || writes_through (d))
+  if (split_brain (d) || is_unused (d) || standby_is_away (d) ||
+      standby_resyncs (d) || arbiter_fails (d) || not_ready (d) ||
+      lost_writes (d) || has_trouble (d) || has_warning (d) ||
+      writes_through (d))
     return;
+  if (d->plain) {
+    but (d, HEADLINE_OK, "2 copies");
+    STATUS (d, "%s has a copy; pools are not watched", d->standby);
+    return;
+  }
   TITLE (d, "served by %s", d->serving);
   if (d->node->verdict == VERDICT_READY)
     STATUS (d, "%s has a copy, and takes over if %s crashes", d->standby,

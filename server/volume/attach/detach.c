@@ -139,6 +139,45 @@ refuse_in_use (const char *control, const char *volume, int index,
       known ? "Release" : "With takeover=, " SEE_BLOCKED ". Otherwise release");
 }
 
+/* Only the node knows a device of nbd-client, which has no name and no agent.
+ */
+static int
+plain_device (const struct attach_options *options)
+{
+  json_t *node;
+  int index;
+
+  if (!options->volume || device_find (options->volume) != DEVICE_NONE)
+    return DEVICE_NONE;
+  node = status_of (options->control, options->volume, NULL);
+  index = volume_status_of (node).plain_device;
+  json_decref (node);
+  return index != -1 &&
+                 (!options->device || device_parse (options->device) == index)
+             ? index
+             : DEVICE_NONE;
+}
+
+static int
+detach_plain (const struct attach_options *options, int index)
+{
+  char text[512];
+  int status;
+
+  if (!options->disconnect && device_in_use (index, text, sizeof text))
+    return refuse_in_use (options->control, options->volume, index, text);
+  status = attach_disconnect (index, text, sizeof text);
+  if (status != TL_DONE)
+    return command_complain (status, "%s", text);
+  /* A switchover is refused while the node has the client. */
+  for (int waited = 0; waited < WAIT && plain_device (options) == index;
+       waited += INTERVAL)
+    poll (NULL, 0, INTERVAL);
+  if (options->disconnect)
+    warn_of_removal ();
+  return report (options->volume, "detached");
+}
+
 int
 detach_volume (const struct attach_options *options)
 {
@@ -149,6 +188,9 @@ detach_volume (const struct attach_options *options)
   if (!options->volume && !options->device)
     return command_complain (TL_USAGE,
                              "detach needs the name of a volume or --device");
+  index = plain_device (options);
+  if (index != DEVICE_NONE)
+    return detach_plain (options, index);
   status = find (options, &index, volume, sizeof volume);
   if (status != TL_DONE)
     return status;

@@ -1,8 +1,7 @@
 #include "attach/hold.h"
 #include "attach/device.h"
-#include "config/automation.h"
+#include "blockdev/timeouts.h"
 
-#define FOR_EVER 1000000000U /* seconds: the kernel has no such setting */
 /* Seconds that the kernel waits beyond the node's deadline and its time for the
  * arbiter: the node's own answer comes first.
  */
@@ -20,14 +19,8 @@ hold_times (const struct volume_status *node, unsigned reconnect)
   if (!waits && node->facts.policy != TL_POLICY_FREEZE &&
       !node->parameters.spool_freezes)
     times.request = times.answer;
-  times.reconnect = times.holds ? FOR_EVER : reconnect;
+  times.reconnect = times.holds ? TL_NBD_FOR_EVER : reconnect;
   return times;
-}
-
-bool
-hold_is_known (const struct volume_status *node)
-{
-  return node->facts.role == TL_PRIMARY || node->log_fails_on_purpose;
 }
 
 bool

@@ -20,11 +20,6 @@ struct hold_times {
 struct hold_times hold_times (const struct volume_status *node,
                               unsigned reconnect);
 
-/* Does NODE's verdict apply to the device?  A node that has restarted no longer
- * knows what the volume held.
- */
-bool hold_is_known (const struct volume_status *node);
-
 /* T11 applies, and the device INDEX cannot continue.  Must its requests still
  * wait?
  */

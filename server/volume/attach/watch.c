@@ -245,7 +245,7 @@ connect_again (struct watch *watch, const struct volume_status *node)
              (double)(clock_milliseconds () - watch->since) / 1000);
 }
 
-/* The times change with a reload, with the peer, and with the content. */
+/* The times change with a reload, and with --disconnect. */
 static void
 retime (struct watch *watch, const struct volume_status *node)
 {
@@ -275,8 +275,7 @@ judge (struct watch *watch, const struct volume_status *node)
   char why[512];
   int status = -1;
 
-  if (hold_is_known (node))
-    retime (watch, node);
+  retime (watch, node);
   if (watch->link == LINK_UNKNOWN &&
       (!rules_may_be_connected (node, control_process (agent->control) ==
                                           agent->content.process) ||

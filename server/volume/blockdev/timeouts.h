@@ -2,6 +2,9 @@
 #ifndef TWINLOG_BLOCKDEV_TIMEOUTS_H
 #define TWINLOG_BLOCKDEV_TIMEOUTS_H
 
+/* Seconds: the kernel has no such setting. */
+#define TL_NBD_FOR_EVER 1000000000U
+
 /* Set the seconds after which the kernel gives up a REQUEST (0: never), and for
  * which requests wait to RECONNECT (0: no change).  IDENTIFIER is the device's,
  * or NULL if it has none.  Needs CAP_SYS_ADMIN.  NULL, or why it has failed.

@@ -118,8 +118,8 @@ propose_loss (struct tl_core *c)
 void
 promote_view (struct tl_core *c, bool forced)
 {
-  bool marked = tl_view_marked (&c->record.view);
-  bool lacks = c->config.arbiter && !is_member (c) && !restored_counts (c);
+  bool marked = may_be_succeeded (c);
+  bool lacks = !is_member (c) && !restored_counts (c);
   bool accepts = lacks && !marked && c->command.wait == WAIT_RUN &&
                  accepts_loss (c, c->command.operation.flags);
 
@@ -127,7 +127,7 @@ promote_view (struct tl_core *c, bool forced)
   /* A peer without a record cannot agree, and need not. */
   if (!c->config.arbiter && c->peer.view.number == 0)
     session_close (c, TL_NOTICE, true, "promoted");
-  if (accepts)
+  if (accepts && c->config.arbiter) /* only the arbiter can keep a mark */
     propose_loss (c);
   else
     agree_next (c, KIND_PROMOTE, c->node, NULL);

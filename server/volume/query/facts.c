@@ -4,7 +4,6 @@
 
 #include "state/mark.h"
 
-#include "config/automation.h"
 #include "report/report_json.h"
 
 #include <string.h>
@@ -174,9 +173,6 @@ read_device (const json_t *node, struct volume_status *s)
   const json_t *plain = json_object_get (node, "nbd-client-device");
 
   s->log_waits = status_is_true (node, "log-waits");
-  s->log_fails_on_purpose =
-      status_says (node, "log-reason", tl_hold_word (TL_FAILS_DISCONNECTED)) ||
-      status_says (node, "log-reason", tl_hold_word (TL_FAILS_EXPLICIT));
   s->plain_device =
       json_is_integer (plain) ? (int)json_integer_value (plain) : -1;
   s->knows_ublk = json_object_get (node, "ublk") != NULL;
@@ -184,6 +180,18 @@ read_device (const json_t *node, struct volume_status *s)
                                         "writes-in-place") != NULL;
   s->ublk_serves = status_says (node, "ublk", "serving");
   s->ublk_holds = status_says (node, "ublk", "holding");
+}
+
+static void
+read_peer_usage (const json_t *node, struct volume_status *s)
+{
+  const json_t *usage = json_object_get (node, "peer-usage");
+  const json_t *clients = json_object_get (usage, "clients");
+  const json_t *pools = json_object_get (usage, "pools");
+
+  if (json_is_boolean (clients))
+    s->peer_has_clients = tl_fact_of (json_is_true (clients));
+  s->peer_pools = json_is_array (pools) ? pools : NULL;
 }
 
 static void
@@ -238,6 +246,7 @@ volume_status_of (const json_t *node)
       s.link = link;
   read_data (node, &s);
   read_device (node, &s);
+  read_peer_usage (node, &s);
   read_arbiter (node, &s);
   return s;
 }

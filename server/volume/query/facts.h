@@ -45,9 +45,11 @@ struct volume_status {
   const char *spool_path;   /* or NULL */
   const char *rdma_failure; /* or empty */
 
+  enum tl_fact peer_has_clients;
+  const json_t *peer_pools; /* the names of its imported pools; NULL: unknown */
+
   bool log_waits;
-  bool log_fails_on_purpose; /* by --disconnect or on-partner-loss=error */
-  int plain_device;          /* of a plain nbd-client; -1: none */
+  int plain_device; /* of a plain nbd-client; -1: none */
   bool knows_ublk, ublk_serves, ublk_holds;
   bool knows_user_copy; /* it can serve a device with UBLK_F_USER_COPY */
 

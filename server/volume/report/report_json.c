@@ -1,6 +1,5 @@
 #include "report/report_json.h"
 
-#include "config/automation.h"
 #include "lib/fields.h"
 
 #include <stdio.h>
@@ -9,10 +8,12 @@
 #include <unistd.h>
 
 #define PARAMETERS_MAX 8192u /* bytes, in compact form */
+#define USAGE_MAX 900u       /* the same */
 #define VALUE_MAX 1024       /* bytes of one of them that are told */
 #define AGE_MAX (UINT64_C (1) << 52)
 
-_Static_assert(TL_MACHINE_MAX + PARAMETERS_MAX + 100 <= TL_REPORT_MAX,
+_Static_assert(TL_MACHINE_MAX + PARAMETERS_MAX + USAGE_MAX + 100 <=
+                   TL_REPORT_MAX,
                "a frame has room for a report");
 
 /* Has VALUE more than LEVELS of objects and arrays?  The status has reports
@@ -143,7 +144,7 @@ tl_parameters_json (const struct tl_node_config *c)
       {"auto-promote", json_boolean (c->auto_promote)},
       {"reads", json_string (c->reads_local ? "local" : "confirmed")},
       {"takeover", json_string (tl_fence_word (c->fence))},
-      {"notify", json_string (tl_notify_word (c->notify))},
+      {"notify", json_string (c->notify ? "command" : "none")},
       {"watch-link", text_or_null (c->watch_link)},
       {"serve-address", text_or_null (c->serve_address)},
       {"serve-nfs", text_or_null (c->serve_nfs)},
@@ -215,10 +216,10 @@ tl_parameter_equal (const json_t *one, const json_t *other)
 char *
 tl_report_encode (const struct tl_report *report)
 {
-  json_t *all =
-      json_pack ("{s:O, s:O?, s:I, s:s}", "parameters", report->parameters,
-                 "machine", report->machine, "age", (json_int_t)report->age,
-                 "version", TWINLOG_VERSION);
+  json_t *all = json_pack ("{s:O, s:O*, s:O?, s:I, s:s}", "parameters",
+                           report->parameters, "usage", report->usage,
+                           "machine", report->machine, "age",
+                           (json_int_t)report->age, "version", TWINLOG_VERSION);
   char *text = json_dumps (all, TL_JSON_FORM);
 
   json_decref (all);
@@ -244,19 +245,21 @@ int
 tl_report_decode (struct tl_report *report, const void *payload, size_t length)
 {
   json_t *all = json_loadb (payload, length, JSON_REJECT_DUPLICATES, NULL);
-  json_t *parameters, *machine;
+  json_t *parameters, *machine, *usage = json_object_get (all, "usage");
   json_int_t age;
-  bool good = json_unpack (all, "{s:o, s:o, s:I}", "parameters", &parameters,
-                           "machine", &machine, "age", &age) == 0 &&
-              age >= 0 && (uint64_t)age <= AGE_MAX &&
-              json_is_object (parameters) &&
-              !is_deeper (parameters, TL_MACHINE_DEPTH) &&
-              !is_longer (parameters, PARAMETERS_MAX) &&
-              (json_is_null (machine) || !tl_machine_check (machine));
+  bool good =
+      json_unpack (all, "{s:o, s:o, s:I}", "parameters", &parameters, "machine",
+                   &machine, "age", &age) == 0 &&
+      age >= 0 && (uint64_t)age <= AGE_MAX && json_is_object (parameters) &&
+      !is_deeper (parameters, TL_MACHINE_DEPTH) &&
+      !is_longer (parameters, PARAMETERS_MAX) &&
+      (!usage || (!is_deeper (usage, 2) && !is_longer (usage, USAGE_MAX))) &&
+      (json_is_null (machine) || !tl_machine_check (machine));
 
   if (good) {
     *report = (struct tl_report){
         .parameters = json_incref (parameters),
+        .usage = json_incref (usage),
         .machine = json_is_null (machine) ? NULL : json_incref (machine),
         .age = (uint64_t)age};
     take_version (report, json_object_get (all, "version"));

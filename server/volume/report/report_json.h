@@ -18,6 +18,7 @@
 /* The content of a report frame. */
 struct tl_report {
   json_t *parameters;
+  json_t *usage;    /* node/control/usage.h; NULL: none */
   json_t *machine;  /* NULL: none has come */
   uint64_t age;     /* of MACHINE, microseconds */
   char version[32]; /* of the sender, once decoded; empty: unknown */
@@ -45,8 +46,8 @@ bool tl_parameter_equal (const json_t *one, const json_t *other);
  */
 char *tl_report_encode (const struct tl_report *report);
 
-/* Read what a peer has sent; the caller drops both objects.  0, or -1 where it
- * is not well formed or beyond the limits.
+/* Read what a peer has sent; the caller drops the three objects.  0, or -1
+ * where it is not well formed or beyond the limits.
  */
 int tl_report_decode (struct tl_report *report, const void *payload,
                       size_t length);

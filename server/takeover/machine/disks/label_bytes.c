@@ -68,6 +68,7 @@ label_make (unsigned char *bytes, uint64_t pool, uint64_t leaf)
   put_number (&at, "pool_guid", pool);
   put_number (&at, "top_guid", leaf);
   put_number (&at, "guid", leaf);
+  put_number (&at, "ashift", 9); /* for sectors_needed; ZFS knows its own */
   at = bytes + LABEL_BYTES - LABEL_CHECKSUM;
   tl_put (&at, CHECKSUM_MAGIC, 8);
   tl_put (&at, LABEL_SKIP, 8);

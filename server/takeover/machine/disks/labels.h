@@ -21,7 +21,7 @@ bool label_begins (const unsigned char *bytes);
 /* Did ZFS write these LABEL_BYTES at OFFSET?  They change only for a moment. */
 bool label_is_intact (unsigned char *bytes, uint64_t offset);
 
-/* The LABEL_BYTES of a first label, with only what vdev_validate of OpenZFS
+/* The LABEL_BYTES of a first label, with what vdev_validate of OpenZFS
  * reads.  It has no txg, so a search for pools ignores it.
  */
 bool label_make (unsigned char *bytes, uint64_t pool, uint64_t leaf);

@@ -11,5 +11,6 @@ node_sources += files(
   'status_pair.c',
   'status_reply.c',
   'status_spool.c',
+  'usage.c',
   'who.c',
 )

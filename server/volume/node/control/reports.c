@@ -31,12 +31,14 @@ encode (const struct tl_node *node, uint64_t now)
 {
   const struct tl_reports *reports = &node->reports;
   struct tl_report report = {.parameters = tl_parameters_json (&node->config),
+                             .usage = tl_usage_json (&reports->usage),
                              .machine = reports->machine,
                              .age = reports->machine ? now - reports->reported
                                                      : 0};
   char *text = tl_report_encode (&report);
 
   json_decref (report.parameters);
+  json_decref (report.usage);
   return text;
 }
 
@@ -147,13 +149,8 @@ tl_reports_frame (struct tl_conn *conn, const struct tl_frame *frame,
 {
   struct tl_reports *reports = &conn->node->reports;
 
-  if (!conn->session || conn->core_done)
+  if (!conn->session || conn->core_done || !conn->reports)
     return;
-  if (!conn->reports) {
-    if (frame->type == TL_HELLO || frame->type == TL_WELCOME)
-      tl_hold_peer (conn->node, NULL);
-    return;
-  }
   if (frame->type == TL_HELLO || frame->type == TL_WELCOME) {
     reports->due = reports->owed = true; /* a session may have begun */
     conn->node->rdma.due = true;
@@ -196,11 +193,12 @@ read_peer (struct tl_node *node)
     return;
   json_decref (reports->peer.parameters);
   reports->peer.parameters = report.parameters;
+  if (!json_equal (reports->peer.usage, report.usage))
+    wake_subscribers (node);
+  json_decref (reports->peer.usage);
+  reports->peer.usage = report.usage;
   memcpy (reports->peer.version, report.version, sizeof report.version);
   reports->parameters_conn = conn;
-  tl_lock (node);
-  tl_hold_peer (node, report.parameters);
-  tl_unlock (node);
   if (!report.machine)
     return;
   if (conn != reports->machine_conn ||
@@ -220,8 +218,14 @@ void
 tl_reports_look (struct tl_node *node)
 {
   struct tl_reports *reports = &node->reports;
+  bool has_clients;
 
   read_peer (node);
+  tl_lock (node);
+  has_clients = node->clients > 0;
+  tl_unlock (node);
+  if (tl_usage_look (&reports->usage, has_clients))
+    reports->due = reports->owed = true;
   if ((reports->machine || reports->owed) &&
       tl_now () >= reports->sent + REPEAT)
     reports->due = true;
@@ -245,6 +249,8 @@ tl_reports_show (struct tl_node *node, uint32_t session,
   more->peer_report = reports->peer;
   more->peer_report.age += since (reports->peer_came, more->now);
   more->peer_current = session != 0 && session == reports->machine_conn;
+  if (session == 0 || session != reports->parameters_conn)
+    more->peer_report.usage = NULL;
   /* The peer may have come back with other parameters, or without reports. */
   if (session != 0 && session != reports->parameters_conn)
     more->peer_report.parameters = NULL;
@@ -257,5 +263,6 @@ tl_reports_free (struct tl_reports *reports)
 {
   json_decref (reports->machine);
   json_decref (reports->peer.parameters);
+  json_decref (reports->peer.usage);
   json_decref (reports->peer.machine);
 }

@@ -1,11 +1,11 @@
 /* Reports: the node keeps the last one of its machine, passes it to the peer
  * with its own parameters, and keeps the peer's.  They are shown in the
- * status; the core learns only whether the peer may take over.  What (lock) and
- * (loop) mean is in node/shared.h.
+ * status.  What (lock) and (loop) mean is in node/shared.h.
  */
 #ifndef TWINLOG_NODE_CONTROL_REPORTS_H
 #define TWINLOG_NODE_CONTROL_REPORTS_H
 
+#include "node/control/usage.h"
 #include "report/report_json.h"
 
 #include <stdatomic.h>
@@ -29,6 +29,7 @@ struct tl_reports {
   json_t *machine;   /* NULL: none has come */
   uint64_t reported; /* time when it came */
   uint64_t sent;     /* time */
+  struct tl_usage usage;
   struct tl_report peer;
   uint64_t peer_came;                     /* time, of its machine */
   uint32_t parameters_conn, machine_conn; /* on which they came */
