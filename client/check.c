@@ -146,7 +146,7 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
   const char *no_rdma = is.rdma_failure;
 
   snprintf (spool, PATH_MAX, "%s", path ? path : "");
-  report->warnings = check_log (&parameters->config, node);
+  report->warnings = check_log (&parameters->config);
   saturated_warn (node, report->warnings);
   if (no_rdma[0])
     json_array_append_new (
@@ -282,7 +282,7 @@ runs_without_file (const struct arguments *arguments, struct report *report)
   plain = node && fence_of_status (node) == TL_FENCE_OFF &&
           !volume_status_of (node).facts.arbiter;
   if (plain) {
-    report->warnings = check_log (&(struct tl_node_config){0}, node);
+    report->warnings = json_array ();
     saturated_warn (node, report->warnings);
     json_array_append_new (
         report->warnings,

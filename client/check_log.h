@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-/* A new array of warnings.  NODE is the status of the running node, or NULL. */
-json_t *check_log (const struct tl_node_config *config, const json_t *node);
+/* A new array of warnings. */
+json_t *check_log (const struct tl_node_config *config);
 
 void check_log_show (const json_t *warnings, const char *margin);
 

@@ -178,11 +178,6 @@ static const struct value {
      "spool",
      NULL,
      {{"ram-only", NULL}}},
-    {{"spool_lag_unsafe", "gauge",
-      "Whether the volume holds XFS or ext4 while spool-lag is not 0."},
-     "spool",
-     NULL,
-     {{"lag-warning", NULL}}},
 };
 
 #define SERVICE_WORDS                                                          \

@@ -212,9 +212,6 @@ show_spool (const json_t *node, FILE *stream)
   if (text)
     fprintf (stream, " (%s)", text);
   fputc ('\n', stream);
-  text = text_at (spool, "lag-warning", one, sizeof one);
-  if (text)
-    fprintf (stream, "  warning: %s\n", text);
   show_restored (json_object_get (spool, "restored"), stream);
 }
 
@@ -248,12 +245,8 @@ static void
 show_trouble (const json_t *node, FILE *stream)
 {
   char buffer[512];
-  const char *reason = text_at (json_object_get (node, "spool"), "repair",
-                                buffer, sizeof buffer);
+  const char *reason = text_at (node, "arbiter-reason", buffer, sizeof buffer);
 
-  if (reason)
-    fprintf (stream, "  repair: %s\n", reason);
-  reason = text_at (node, "arbiter-reason", buffer, sizeof buffer);
   if (reason && !strstr (command_word (node, "trouble"), reason))
     fprintf (stream, "  arbiter: %s\n", reason);
   reason = text_at (node, "trouble", buffer, sizeof buffer);
@@ -374,7 +367,9 @@ show_brief (const json_t *node, FILE *stream)
 
   show_headline (node, "", stream);
   show_node (node, stream);
-  if (!status_is_true (headline, "served") || real_in (node, "copies") < 2 ||
+  if (!(status_is_true (headline, "served") ||
+        status_says (headline, "level", "ok")) ||
+      real_in (node, "copies") < 2 ||
       json_is_false (json_object_get (node, "takeover-ready"))) {
     show_details (node, stream);
     return;
@@ -384,8 +379,7 @@ show_brief (const json_t *node, FILE *stream)
   if (text_in (rdma, "reason")[0])
     show_rdma (rdma, stream);
   saturated_show (node, stream);
-  if (!status_says (spool, "state", "follows") ||
-      text_in (spool, "lag-warning")[0])
+  if (!status_says (spool, "state", "follows"))
     show_spool (node, stream);
   show_trouble (node, stream);
   show_warnings (node, stream);

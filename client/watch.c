@@ -48,8 +48,6 @@ watch_facts (const json_t *node)
       json_pack ("[s, s, b]", text_in (headline, "state"),
                  text_in (headline, "level"),
                  number_in (headline, "maintenance-seconds") > 0));
-  json_object_set (facts, "lag-warning",
-                   json_object_get (spool, "lag-warning"));
   json_object_set (
       facts, "saturated",
       json_object_get (json_object_get (node, "link"), "saturated"));

@@ -70,9 +70,6 @@ export function doubleCrash(status, stale) {
   if (own && own.volatile)
     return {tone: 'warning', long: lost,
             reason: `the spool of ${status.node} is in RAM`};
-  if (lags.length && own && own['lag-warning'])
-    return {tone: 'warning', long: 'If both crash, the file system is at risk',
-            reason: own['lag-warning']};
   if (lags.length) {
     const lag = Math.max(...lags);
 

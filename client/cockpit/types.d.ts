@@ -24,8 +24,6 @@ interface Spool {
   'unread-bytes': number | null;
   trouble: string;
   volatile?: boolean;
-  'lag-warning'?: string;
-  repair?: string;
   restored: {time: string} | null;
 }
 

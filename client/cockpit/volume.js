@@ -60,10 +60,6 @@ export function warnings(status) {
     ['trouble', 'warning', 'The node needs attention', status.trouble],
     ['restored', 'warning', 'The data was restored from the spool',
      spool && spool.restored && status['may-promote-reason']],
-    ['repair', 'warning', 'The file system may need repair',
-     spool && spool.repair],
-    ['lag', 'warning', 'The spool’s lag is unsafe',
-     spool && spool['lag-warning']],
   ];
 
   if (through && look)

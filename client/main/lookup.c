@@ -62,7 +62,7 @@ lookup_reorder (char **words)
   bool needed = false;
   size_t at, end;
 
-  /* tl_names_failover recognizes a notify= line only in the usual order. */
+  /* twinlog-unit recognizes a notify= line only in the usual order. */
   for (end = 0; words[end] && strcmp (words[end], "--") != 0; end++)
     if (strcmp (words[end], "--notify") == 0)
       return;

@@ -197,16 +197,6 @@ groups:
             {{ $labels.volume }}.
             See twinlog-recovery(7), "Texts after trouble:".
 
-      - alert: TwinlogUnsafeSpoolLag
-        expr: twinlog_spool_lag_unsafe == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.volume }}: a crash of both machines can corrupt the XFS or ext4 that uses it"
-          description: >-
-            Set spool-lag=0 on {{ $labels.instance }}.
-            See twinlog-recovery(7), "XFS or ext4 is at risk".
-
       - alert: TwinlogStalls
         expr: increase(twinlog_stalls_total[10m]) > 3
         labels: {severity: warning}

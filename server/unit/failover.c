@@ -6,7 +6,6 @@
 #include "lib/say.h"
 
 #include "file/file.h"
-#include "config/automation.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -57,6 +56,31 @@ set_variables (const struct tl_node_config *config, char *told)
          setenv ("TWINLOG_CONTROL", config->control, 1) == 0;
 }
 
+static bool
+names_failover (const char *text)
+{
+  static const char between[] = " \t\"'\\\n";
+
+  if (strstr (text, "twinlog-failover"))
+    return true;
+  /* Without --notify, the two words may be the subject of a mail. */
+  if (!strstr (text, "--notify"))
+    return false;
+  while ((text = strstr (text, "twinlog"))) {
+    text += strlen ("twinlog");
+    text += strspn (text, between);
+    if (strncmp (text, "--control", strlen ("--control")) == 0) {
+      text += strlen ("--control");
+      text += strspn (text, between);
+      text += strcspn (text, " \t");
+      text += strspn (text, between);
+    }
+    if (strncmp (text, "failover", strlen ("failover")) == 0)
+      return true;
+  }
+  return false;
+}
+
 /* A command that sends mail, say, was never meant for root.  One is meant that
  * names the program, or begins with the path of a script that does.
  */
@@ -78,7 +102,7 @@ check_meant (const char *file, const char *command)
     n = read (fd, script, sizeof script - 1);
     close (fd);
   }
-  if (tl_names_failover (command) || (n > 0 && tl_names_failover (script)))
+  if (names_failover (command) || (n > 0 && names_failover (script)))
     return TL_DONE;
   return command_complain (
       TL_FAILED,

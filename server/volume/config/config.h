@@ -56,7 +56,6 @@ struct tl_node_config {
   bool lock;
   gid_t status_gid; /* of status_group */
   enum tl_policy policy;
-  bool explicit_error;      /* the policy is error, and not by default */
   uint64_t deadline;        /* microseconds */
   uint64_t arbiter_timeout; /* microseconds; 0: not given */
   uint64_t spool_lag;       /* microseconds */

@@ -1,7 +1,6 @@
 parameters = static_library('twinlog-parameters',
   'address.c',
   'addresses.c',
-  'automation.c',
   'config.c',
   'doubt.c',
   'ini_file.c',

@@ -62,13 +62,15 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
                       .type = TL_TYPE_FILE, .field = FIELD (spool),
                       .reload = TL_LIVE},
     [TL_KEY_SPOOL_LAG] = {"spool-lag", "SECONDS",
-                          "Maximum lag of the spool, 0 to 60 (1).",
+                          "Maximum lag of the spool, 0 to 60 (1 with "
+                          "takeover=, otherwise 0).",
                           .type = TL_TYPE_SECONDS, .field = FIELD (spool_lag),
                           .most = 60 * SECOND, .reload = TL_LIVE,
                           .shown = TL_IF_SPOOL},
     [TL_KEY_SPOOL_FAILURE] = {"on-spool-failure", "continue|error|freeze",
                               "Whether writes continue, fail or wait when a "
-                              "spool has failed (continue).",
+                              "spool has failed (freeze if spool-lag is 0, "
+                              "otherwise continue).",
                               .type = TL_TYPE_WORD,
                               .field = FIELD (spool_required),
                               .also = FIELD (spool_freezes),
@@ -87,9 +89,8 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_POLICY] =
         {"on-partner-loss", "error|arbiter|freeze|continue",
          "What the primary does when it loses its peer (arbiter if one is "
-         "configured, otherwise error).",
+         "configured, otherwise freeze).",
          .type = TL_TYPE_WORD, .field = FIELD (policy),
-         .also = FIELD (explicit_error),
          WORDS ([TL_POLICY_ERROR] = "error", [TL_POLICY_ARBITER] = "arbiter",
                 [TL_POLICY_FREEZE] = "freeze",
                 [TL_POLICY_CONTINUE] = "continue"),

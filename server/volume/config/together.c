@@ -8,7 +8,7 @@
 #define DEADLINE_DEFAULT "5"       /* seconds */
 #define ARBITER_DISKS_TIMEOUT "10" /* seconds; they may be busy */
 #define HANG_TIMEOUT_DEFAULT "40"  /* seconds */
-#define SPOOL_LAG_DEFAULT "1"      /* seconds */
+#define TAKEOVER_SPOOL_LAG "1"     /* seconds */
 #define BUSY_POLL_DEFAULT "200"    /* microseconds */
 
 const char *
@@ -115,6 +115,24 @@ fill_arbiter (struct tl_parameters *p, char *error, size_t error_size)
     return tl_refuse (error, error_size, "out of memory");
   return fill_default (p, TL_KEY_ARBITER_TIMEOUT, "%s", ARBITER_DISKS_TIMEOUT,
                        error, error_size);
+}
+
+/* ZFS survives the rollback of its log, but XFS and ext4 do not.  Only
+ * takeover= says that the volume is for ZFS.  A lag of 0 holds only while no
+ * write passes a failed spool.
+ */
+static int
+fill_spool (struct tl_parameters *p, char *error, size_t error_size)
+{
+  if (!p->config.spool)
+    return 0;
+  if (fill_default (p, TL_KEY_SPOOL_LAG, "%s",
+                    p->config.fence == TL_FENCE_OFF ? "0" : TAKEOVER_SPOOL_LAG,
+                    error, error_size) == -1)
+    return -1;
+  return fill_default (p, TL_KEY_SPOOL_FAILURE, "%s",
+                       p->config.spool_lag == 0 ? "freeze" : "continue", error,
+                       error_size);
 }
 
 static int
@@ -278,20 +296,16 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
       fill_default (p, TL_KEY_LOCK, "%s", "on", error, error_size) == -1 ||
       fill_default (p, TL_KEY_FLUSH, "%s", "auto", error, error_size) == -1 ||
       fill_default (p, TL_KEY_POLICY, "%s",
-                    p->config.arbiter ? "arbiter" : "error", error,
+                    p->config.arbiter ? "arbiter" : "freeze", error,
                     error_size) == -1 ||
       fill_default (p, TL_KEY_DEADLINE, "%s", DEADLINE_DEFAULT, error,
                     error_size) == -1 ||
-      (p->config.spool &&
-       fill_default (p, TL_KEY_SPOOL_LAG, "%s", SPOOL_LAG_DEFAULT, error,
-                     error_size) == -1) ||
+      fill_spool (p, error, error_size) == -1 ||
       fill_default (p, TL_KEY_HANG_TIMEOUT, "%s", HANG_TIMEOUT_DEFAULT, error,
                     error_size) == -1 ||
       fill_default (p, TL_KEY_BUSY_POLL, "%s", BUSY_POLL_DEFAULT, error,
                     error_size) == -1)
     return -1;
-  p->config.explicit_error = p->config.policy == TL_POLICY_ERROR &&
-                             !tl_effective (p, TL_KEY_POLICY)->standard;
   p->config.fence_in_doubt = tl_value_in_doubt (p, TL_KEY_TAKEOVER, NULL, 0);
   p->config.nbd_standard = p->command[TL_KEY_NBD].standard;
   if (p->config.nbd_standard && is_taken (p, p->config.nbd))

@@ -16,7 +16,7 @@ static const char standalone[] =
 bool
 advise_has_agent (const struct tl_core *c)
 {
-  return c->hold.facts.own == TL_AUTOMATION_TAKEOVER;
+  return c->config.takeover;
 }
 
 /* How this node gets the role from a running Primary. */

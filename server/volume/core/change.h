@@ -22,7 +22,7 @@ struct tl_change {
   uint64_t deadline;
   bool spool;
   uint64_t spool_lag;
-  bool spool_required;
+  bool spool_required, spool_freezes;
 
   /* It is not the one in use: it is added, removed or replaced. */
   bool other_spool, other_arbiter;

@@ -58,14 +58,15 @@ struct tl_core_config {
   enum tl_policy policy;
   bool reads_local;     /* reads need no confirmation (V6) */
   bool auto_promote;    /* a secondary that lost its primary asks the arbiter */
-  bool seals;           /* a drained volume refuses writes (W3) */
+  bool takeover;        /* an agent fences the peer and imports the pools */
   uint64_t resync_rate; /* bytes a second at most, 0: no limit */
   uint64_t deadline;    /* microseconds */
   uint64_t arbiter_timeout; /* microseconds for the arbiter, beyond that */
   bool spool;               /* there is one; never together with `kept` */
   bool saved;               /* a saved copy is read in place of it (S14) */
   uint64_t spool_lag;       /* microseconds by which it may be behind */
-  bool spool_required;      /* writes fail rather than do without a spool */
+  bool spool_required;      /* no write completes without a spool (S12) */
+  bool spool_freezes;       /* ... and writes wait for it, instead of failing */
   uint64_t incarnation;     /* of the RAM, random, not 0; unused with `kept` */
   /* A checkpoint that the spool had made durable before this start, by id and
    * number; id 0: none is known.
@@ -169,7 +170,6 @@ enum tl_command {
 #define TL_DISCONNECT 8u   /* demote, switchover, discard */
 #define TL_RESTORED 16u    /* promote */
 #define TL_ACCEPT_LOSS 32u /* promote */
-#define TL_IF_STOPPED 64u  /* degrade */
 
 struct tl_operation {
   enum tl_command command;

@@ -12,21 +12,11 @@ arbitrated_limit (const struct tl_core *c)
   return c->config.deadline + c->config.arbiter_timeout + ARBITER_GRACE;
 }
 
-/* How long a request may take; NEVER for freeze, and under T11. */
+/* How long a request may take; NEVER under T11. */
 uint64_t
 request_limit (const struct tl_core *c)
 {
-  if (hold_requests (c))
-    return NEVER;
-  switch (c->config.policy) {
-  case TL_POLICY_FREEZE:
-    return NEVER;
-  case TL_POLICY_ARBITER:
-  case TL_POLICY_CONTINUE:
-    return arbitrated_limit (c);
-  default:
-    return c->config.deadline;
-  }
+  return hold_requests (c) ? NEVER : c->config.deadline;
 }
 
 /* The partner has been away, or has taken no data, for so long that new

@@ -35,7 +35,7 @@ mark_holds_writes (const struct tl_core *c)
 static bool
 is_sealed (const struct tl_core *c)
 {
-  return c->config.seals &&
+  return c->config.takeover &&
          (c->record.view.mark.kind == TL_MARK_DRAINED ||
           (c->agree.stage != STAGE_IDLE && c->agree.kind == KIND_MARK &&
            c->agree.view.mark.kind == TL_MARK_DRAINED));

@@ -103,6 +103,7 @@ apply (struct tl_core *c)
   c->config.resync_rate = change->resync_rate;
   c->config.spool_lag = change->spool_lag;
   c->config.spool_required = change->spool_required;
+  c->config.spool_freezes = change->spool_freezes;
   migrate_stage (c, change);
   c->recheck = true;
 }

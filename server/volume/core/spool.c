@@ -169,8 +169,7 @@ leave_out (struct tl_core *c, const char *why)
   if (counted (c) != NULL && !c->spool.left_out) {
     c->spool.left_out = true;
     say_as (c, TL_ERROR, "the spool is bypassed: %s; %s", why,
-            c->hold.facts.spool_freezes
-                ? "writes wait until it is in sync again"
+            c->config.spool_freezes ? "writes wait until it is in sync again"
             : c->config.spool_required
                 ? "writes fail until it is in sync again"
                 : "a crash of both machines would lose all writes from now on");

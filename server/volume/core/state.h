@@ -389,7 +389,6 @@ struct tl_core {
   } spool;
 
   struct {
-    struct tl_hold_facts facts;
     bool disconnected;       /* it gave up the role with --disconnect */
     uint64_t spool_fails_at; /* when a failed spool fails writes; 0: none has */
   } hold;

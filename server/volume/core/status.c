@@ -142,8 +142,8 @@ suspended (const struct tl_core *c, struct tl_status *s)
               "until it works again, or until a reload with "
               "on-spool-failure=continue",
               spool_state (c) == TL_SPOOL_FAILED ? c->node : c->peer.node,
-              c->hold.facts.spool_freezes ? "freeze, writes wait"
-                                          : "error, writes fail");
+              c->config.spool_freezes ? "freeze, writes wait"
+                                      : "error, writes fail");
     return;
   }
   s->suspended = c->role == TL_PRIMARY &&

@@ -69,8 +69,7 @@ uint64_t
 watch_read_at (const struct tl_core *c)
 {
   return watches (c) && c->agree.stage == STAGE_IDLE &&
-                 (c->hold.facts.own == TL_AUTOMATION_TAKEOVER ||
-                  may_be_marked (c))
+                 (c->config.takeover || may_be_marked (c))
              ? c->watch.read_at
              : NEVER;
 }
@@ -202,8 +201,6 @@ watch_pump (struct tl_core *c)
 static const char *
 loss_objection (const struct tl_core *c, unsigned flags)
 {
-  if (!c->config.arbiter)
-    return "it has no arbiter";
   if (c->standalone || (c->phase != PHASE_NONE && c->diverged))
     return "the nodes have different histories";
   if (own_spare (c) == TL_SPARE_UNUSABLE)

@@ -178,6 +178,8 @@ tl_call_begin (struct tl_node *node, struct tl_call *call, uint32_t state)
   call->entry.conn = NULL;
   if (!node->started || node->over)
     error = ESHUTDOWN;
+  else if (call->client->plain.refused)
+    error = EIO;
   else if (request->op == TL_OP_WRITE || request->keep)
     error = tl_store_reserve (node->store, request->offset, request->length);
   if (error) {

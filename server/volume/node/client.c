@@ -51,7 +51,7 @@ tl_admit_try (struct tl_node *node, struct tl_admission *admission, char *why,
 struct tl_client *
 tl_node_admit (struct tl_node *node, char *why, size_t why_size)
 {
-  struct tl_client *client = malloc (sizeof *client);
+  struct tl_client *client = calloc (1, sizeof *client);
   struct tl_admission admission = {.until = 0};
   int in;
 
@@ -72,15 +72,14 @@ tl_node_admit (struct tl_node *node, char *why, size_t why_size)
     free (client);
     return NULL;
   }
+  tl_plain_begin (node, &client->plain);
   return client;
 }
 
 void
 tl_node_identify (struct tl_node *node, struct tl_client *client, pid_t pid)
 {
-  tl_lock (node);
-  tl_plain_add (node, client, pid);
-  tl_unlock (node);
+  client->plain.pid = pid;
 }
 
 void
@@ -88,7 +87,7 @@ tl_node_leave (struct tl_node *node, struct tl_client *client)
 {
   tl_lock (node);
   node->clients--;
-  tl_plain_remove (node, client);
+  tl_plain_end (node, &client->plain);
   tl_unlock (node);
   free (client);
 }

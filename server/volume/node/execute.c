@@ -294,6 +294,5 @@ tl_tell_time (struct tl_node *node)
 
   if (node->wake > tl_now ())
     return;
-  tl_hold_update (node);
   tl_step (node, &event);
 }

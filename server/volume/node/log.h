@@ -56,7 +56,7 @@ enum tl_matter {
   TL_AT_MOVED,   /* ... or other addresses */
   TL_AT_EXPIRY,  /* a certificate is not valid, or expires soon */
   TL_AT_HELD,    /* clients wait at a node that has lost the primary role */
-  TL_AT_TIMEOUT, /* the device of nbd-client would not wait */
+  TL_AT_PLAIN,   /* the device of nbd-client would not wait */
   TL_MATTERS
 };
 

@@ -86,11 +86,6 @@ on_second (uv_timer_t *timer)
   tl_trim_look (node);
   node->rdma.due = true;
   add_to_history (node);
-  if (node->config.spool) {
-    tl_lock (node);
-    tl_fs_warning_update (node);
-    tl_unlock (node);
-  }
 
   if (node->config.mptcp) {
     tl_mptcp_look (node);
@@ -242,8 +237,7 @@ end (struct tl_node *node)
   tl_persist_end (node);
   if (!node->closing && !node->conns && tl_nbd_idle (node) &&
       tl_control_idle (node) && !node->persist.busy && !node->arbiter.busy &&
-      !node->notify.busy && !node->look.busy && !node->plain.busy &&
-      !node->log_queue.busy) {
+      !node->notify.busy && !node->look.busy && !node->log_queue.busy) {
     node->closing = true;
     close_handles (node);
   }

@@ -7,7 +7,6 @@ node_sources = files(
   'execute.c',
   'file_watch.c',
   'fs_probe.c',
-  'fs_warning.c',
   'history.c',
   'hold.c',
   'latency.c',

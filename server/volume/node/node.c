@@ -87,21 +87,22 @@ open_core (struct tl_node *node, const struct tl_record *record, char *error,
                                          .lock = config->lock,
                                          .progress = config->progress,
                                          .opaque = config->opaque};
-  struct tl_core_config core_config = {.volume = config->volume,
-                                       .node = config->node,
-                                       .size = config->size,
-                                       .arbiter = config->arbiter != NULL,
-                                       .policy = config->policy,
-                                       .reads_local = config->reads_local,
-                                       .auto_promote = config->auto_promote,
-                                       .seals = config->fence != TL_FENCE_OFF,
-                                       .resync_rate = config->resync_rate,
-                                       .spool = config->spool != NULL,
-                                       .spool_lag = config->spool_lag,
-                                       .spool_required = config->spool_required,
-                                       .arbiter_timeout =
-                                           config->arbiter_timeout,
-                                       .deadline = config->deadline};
+  struct tl_core_config core_config = {
+      .volume = config->volume,
+      .node = config->node,
+      .size = config->size,
+      .arbiter = config->arbiter != NULL,
+      .policy = config->policy,
+      .reads_local = config->reads_local,
+      .auto_promote = config->auto_promote,
+      .takeover = config->fence != TL_FENCE_OFF,
+      .resync_rate = config->resync_rate,
+      .spool = config->spool != NULL,
+      .spool_lag = config->spool_lag,
+      .spool_required = config->spool_required,
+      .spool_freezes = config->spool_freezes,
+      .arbiter_timeout = config->arbiter_timeout,
+      .deadline = config->deadline};
 
   if (tl_store_open (&node->store, &store_config, error, error_size) == -1)
     return -1;
@@ -359,7 +360,6 @@ tl_node_start (struct tl_node *node, char *error, size_t error_size)
   tl_lock (node);
   node->started = true;
   tl_core_status (node->core, tl_now (), &node->notify.told);
-  tl_hold_peer (node, NULL);
   tl_step (node, &event);
   tl_send_and_unlock (node);
   return start_thread (node, error, error_size);
@@ -378,10 +378,8 @@ tl_node_stop (struct tl_node *node)
   if (!node->over) {
     /* It also explains the error about a sleep that nbdkit has just logged. */
     tl_log_add (node, TL_INFO, "the process is exiting: stopping the node");
-    if (node->started) {
-      tl_hold_probe (node);
+    if (node->started)
       tl_step (node, &event);
-    }
     node->over = true;
     tl_socket_unlink (&node->control_file);
     tl_socket_unlink (&node->nbd_file);

@@ -38,6 +38,17 @@ wait_for (struct tl_node *node, struct tl_call *call)
   }
 }
 
+/* Several workers may do this at once, and none passes before it is done. */
+static void
+examine (struct tl_node *node, struct tl_plain *client)
+{
+  int device = tl_plain_find (node, client);
+
+  if (device != -1)
+    tl_plain_hold (node, client, device);
+  client->seen = true;
+}
+
 /* Run one piece.  0 or an errno value. */
 static int
 run (struct tl_node *node, struct tl_call *call)
@@ -47,6 +58,8 @@ run (struct tl_node *node, struct tl_call *call)
   bool is_long, zeroes;
   int error;
 
+  if (!call->client->plain.seen)
+    examine (node, &call->client->plain);
   tl_call_cut (call);
   is_long = call->request.length >= LONG_PIECE;
   zeroes = is_long && call->op == TL_OP_ZERO;

@@ -24,7 +24,6 @@
 #include "resources/cpu_latency.h"
 #include "node/files.h"
 #include "node/spool_writer.h"
-#include "node/fs_warning.h"
 #include "node/history.h"
 #include "node/hold.h"
 #include "node/latency.h"
@@ -42,6 +41,7 @@
 
 struct tl_client {
   uint64_t epoch;
+  struct tl_plain plain;
 };
 
 /* A client that wants to be let in.  0 at first. */
@@ -131,9 +131,7 @@ struct tl_node {
   struct tl_reports reports;
   struct tl_rdma rdma;
   struct tl_look look;
-  struct tl_fs_warning fs_warning;
-  struct tl_holding holding;
-  struct tl_plain plain;
+  struct tl_plain_device plain;
   struct tl_nbd nbd;
   struct tl_follow follow;
   struct tl_checkpoint checkpoint;

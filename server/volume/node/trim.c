@@ -11,15 +11,14 @@ read_store (void *store, uint64_t offset, size_t length, void *bytes)
   tl_store_read (store, offset, length, bytes);
 }
 
-/* The facts of rule T11 are up to date only on a node with clients. */
+/* With takeover=, the volume is a log even while it is blank. */
 static void
 probe (struct tl_node *node)
 {
-  struct tl_hold_facts facts = tl_hold_facts_of (&node->config);
+  bool is_log = node->config.fence != TL_FENCE_OFF ||
+                tl_fs_has_zfs (read_store, node->store, node->config.size);
 
-  facts.peer = node->holding.peer;
-  facts.content = tl_fs_content (read_store, node->store, node->config.size);
-  node->trimming = (struct tl_trimming){tl_hold_is_log (&facts), tl_now ()};
+  node->trimming = (struct tl_trimming){is_log, tl_now ()};
 }
 
 void

@@ -107,12 +107,6 @@ start_command (struct tl_control_client *client,
     client->replied = false;
     event.command.token = client->token;
     event.command.clients = node->clients;
-    client->warning[0] = '\0';
-    if (!command->reload && command->command == TL_CMD_PROMOTE) {
-      /* Once it is promoted, the node is no longer Restored. */
-      tl_fs_warning_update (node);
-      strcpy (client->warning, node->fs_warning.repair);
-    }
     if (command->reload)
       tl_reload_begin (node, client->token, command->flags);
     else
@@ -239,7 +233,7 @@ static void
 take_reply (struct tl_control_client *client)
 {
   struct tl_node *node = client->node;
-  char text[TL_CONTROL_TEXT + TL_FS_TEXT + 16];
+  char text[TL_CONTROL_TEXT + 16];
   int status = 0;
   bool replied;
 
@@ -247,8 +241,7 @@ take_reply (struct tl_control_client *client)
   replied = client->replied;
   if (replied) {
     status = client->status;
-    snprintf (text, sizeof text, "%s%s%s", client->text,
-              client->warning[0] ? "; warning: " : "", client->warning);
+    snprintf (text, sizeof text, "%s", client->text);
     client->replied = false;
     client->token = 0;
   }

@@ -9,8 +9,6 @@
 #ifndef TWINLOG_NODE_CONTROL_CONTROL_H
 #define TWINLOG_NODE_CONTROL_CONTROL_H
 
-#include "node/fs_warning.h"
-
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -49,7 +47,6 @@ struct tl_control_client {
   bool replied;
   int status;
   char text[TL_CONTROL_TEXT];
-  char warning[TL_FS_TEXT]; /* is added to the reply; may be empty */
 };
 
 void tl_control_accept (struct tl_node *node);

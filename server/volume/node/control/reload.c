@@ -52,6 +52,7 @@ describe (struct tl_node *node)
   change->spool = config->spool != NULL;
   change->spool_lag = config->spool_lag;
   change->spool_required = config->spool_required;
+  change->spool_freezes = config->spool_freezes;
   change->other_spool = tl_text_differs (config->spool, node->config.spool);
   change->other_arbiter =
       tl_text_differs (config->arbiter, node->config.arbiter);

@@ -76,8 +76,6 @@ apply (struct tl_node *node)
   node->rdma.due = true;
   if (!before->rdma)
     node->rdma.reason[0] = '\0';
-  if (!node->config.spool)
-    memset (&node->fs_warning, 0, sizeof node->fs_warning);
   if (!before->notify && !node->notify.busy)
     tl_core_status (node->core, tl_now (), &node->notify.told);
   tl_unlock (node);
@@ -152,8 +150,6 @@ tl_reload_turn (struct tl_node *node)
   tl_lock (node);
   tl_reload_settle (node);
   taken = reload->taken;
-  if (taken)
-    tl_hold_update (node);
   replied = reload->replied;
   tl_unlock (node);
   if (taken && !reload->applied && !node->ending)

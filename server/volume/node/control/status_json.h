@@ -7,7 +7,6 @@
 #include "lib/fields.h"
 #include "node/mirror/saturation.h"
 #include "config/config.h"
-#include "node/fs_warning.h"
 #include "node/hold.h"
 #include "node/history.h"
 #include "node/latency.h"
@@ -52,7 +51,6 @@ struct tl_status_more {
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */
   bool spool_volatile;
-  struct tl_fs_warning fs_warning;
   enum tl_hold hold;
   int plain_device; /* N of nbd-client's /dev/nbdN, or -1 */
   struct tl_node_facts facts;

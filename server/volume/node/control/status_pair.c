@@ -33,10 +33,14 @@ set_survival (json_t *node, const struct tl_status *status, const char *name)
 static void
 set_hold (json_t *node, const struct tl_status_more *more)
 {
+  const char *const reasons[] = {
+      [TL_FAILS_EXPLICIT] = "explicit-error",
+      [TL_FAILS_DISCONNECTED] = "disconnected",
+      [TL_WAITS] = more->config->fence != TL_FENCE_OFF ? "takeover" : "freeze"};
+
   json_object_set_new (node, "log-waits",
-                       json_boolean (tl_hold_waits (more->hold)));
-  json_object_set_new (node, "log-reason",
-                       json_string (tl_hold_word (more->hold)));
+                       json_boolean (more->hold == TL_WAITS));
+  json_object_set_new (node, "log-reason", json_string (reasons[more->hold]));
   json_object_set_new (node, "nbd-client-device",
                        more->plain_device == -1
                            ? json_null ()
@@ -88,6 +92,7 @@ tl_status_pair (json_t *node, const struct tl_status *status,
   json_object_set_new (node, "peer-machine", theirs);
   json_object_set (node, "parameters", input.parameters);
   json_object_set (node, "peer-parameters", peer->parameters ?: json_null ());
+  json_object_set (node, "peer-usage", peer->usage ?: json_null ());
   set_survival (node, status, more->config->node);
   if (more->config->status_keys)
     more->config->status_keys (node, &input);

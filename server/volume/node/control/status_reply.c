@@ -36,9 +36,8 @@ gather (const struct tl_control_client *client, unsigned flags)
     tl_core_read_again (node->core);
   more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
   more.arbiter_read_at = node->reload.arbiter_read_at;
-  tl_hold_probe (node);
   more.hold = tl_core_hold (node->core);
-  more.plain_device = tl_plain_device (node);
+  more.plain_device = node->plain.connections ? node->plain.index : -1;
   more.now = tl_now ();
   more.nbd = node->nbd_file.path;
   tl_core_status (node->core, more.now, &status);
@@ -75,8 +74,6 @@ gather (const struct tl_control_client *client, unsigned flags)
   tl_trouble_all (node, status.trouble, trouble);
   more.trouble = trouble;
   more.spool_volatile = node->trouble[TL_AT_MEDIUM][0] != '\0';
-  tl_fs_warning_update (node);
-  more.fs_warning = node->fs_warning;
   tl_unlock (node);
   tl_reports_show (node, session, &more);
   return tl_status_json (&status, &more);

@@ -58,10 +58,6 @@ tl_spool_json (const struct tl_status *status,
   json_object_set_new (spool, "ram-only",
                        json_boolean (status->spool_ram_only));
   json_object_set_new (spool, "volatile", json_boolean (more->spool_volatile));
-  json_object_set_new (spool, "lag-warning",
-                       tl_json_string (more->fs_warning.lag));
-  json_object_set_new (spool, "repair",
-                       tl_json_string (more->fs_warning.repair));
   json_object_set_new (spool, "restored", restored_json (status, more));
   return spool;
 }

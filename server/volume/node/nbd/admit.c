@@ -68,7 +68,6 @@ tl_nbd_knock (struct tl_nbd_client *client, bool behind)
     client->client.epoch = client->admission.epoch;
     client->admitted = true;
     node->clients++;
-    tl_plain_add (node, &client->client, process_of (client));
   } else if (in == -1 && !client->refused) {
     client->refused = true;
     tl_log_add (node, TL_NOTICE, "client refused: %s", why);
@@ -82,12 +81,51 @@ tl_nbd_knock (struct tl_nbd_client *client, bool behind)
   tl_unlock (node);
   if (!in)
     return false;
+  if (client->admitted) {
+    client->client.plain.pid = process_of (client);
+    tl_plain_begin (node, &client->client.plain);
+  }
   memset (&client->admission, 0, sizeof client->admission);
   tl_node_describe (node, text, sizeof text);
   client->step =
       tl_nbd_admit (&client->handshake, &export, text, in == 1 ? NULL : why);
   return true;
 }
+
+/* ---- The first request of a device of nbd-client ---- */
+
+static void
+hold_device (uv_work_t *work)
+{
+  struct tl_nbd_client *client = work->data;
+
+  tl_plain_hold (client->node, &client->client.plain, client->device);
+}
+
+static void
+device_held (uv_work_t *work, int status)
+{
+  struct tl_nbd_client *client = work->data;
+
+  client->parked = false;
+  client->requests--;
+  tl_turn (client->node);
+}
+
+void
+tl_nbd_examine (struct tl_nbd_client *client)
+{
+  client->client.plain.seen = true;
+  client->device = tl_plain_find (client->node, &client->client.plain);
+  if (client->device == -1)
+    return;
+  client->parked = true;
+  client->requests++; /* which keeps it from being freed */
+  client->work.data = client;
+  uv_queue_work (&client->node->loop, &client->work, hold_device, device_held);
+}
+
+/* ---- The socket's side of the handshake ---- */
 
 /* Send as much of the reply as the socket takes.  False: it has failed. */
 static bool

@@ -24,7 +24,7 @@ tl_nbd_let_go (struct tl_nbd_client *client)
   if (client->admitted) {
     tl_lock (client->node);
     client->node->clients--;
-    tl_plain_remove (client->node, &client->client);
+    tl_plain_end (client->node, &client->client.plain);
     tl_unlock (client->node);
   }
   client->prev->next = client->next;

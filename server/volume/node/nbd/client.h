@@ -82,6 +82,11 @@ struct tl_nbd_client {
   int passed;           /* a descriptor that came on the socket, or -1 */
   struct tl_ublk *ublk; /* its requests come from there; or NULL */
 
+  /* admit.c */
+  bool parked; /* no request begins until WORK has made DEVICE wait */
+  int device;
+  uv_work_t work;
+
   /* input.c */
   unsigned char *input; /* TL_NBD_INPUT bytes */
   size_t begin, end;
@@ -152,6 +157,9 @@ bool tl_nbd_behind (const struct tl_node *node);
  * option was read.  False: it has to wait, as TL_NBD_KNOCKS.
  */
 bool tl_nbd_knock (struct tl_nbd_client *client, bool behind);
+
+/* Its first request has come: see plain.h. */
+void tl_nbd_examine (struct tl_nbd_client *client);
 
 /* ---- stall.c ---- */
 

@@ -56,7 +56,7 @@ tl_nbd_place (struct tl_nbd_request *request, tl_fetch *fetch)
   struct tl_call *call = &request->call;
 
   if (client->ready.first || client->zeroes.first || client->resumed.first ||
-      !tl_window_is_open (request))
+      client->parked || !tl_window_is_open (request))
     return false;
   tl_lock (node);
   if (!node_allows (node, request->length)) {

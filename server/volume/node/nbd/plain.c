@@ -1,5 +1,6 @@
 #include "node/shared.h"
 #include "blockdev/timeouts.h"
+#include "lib/host.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -7,161 +8,130 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The device appears only after the handshake, and most clients have none. */
-#define SEARCHES 30
-/* What queue/io_timeout shows without a timeout, too; milliseconds. */
-#define KERNEL_DEFAULT 30000
+/* Seconds.  Linux closes one of several connections for each request that has
+ * waited 30 seconds, unless the device has a timeout: nbd_xmit_timeout.  This
+ * one still fits the kernel's 32 bits of jiffies.
+ */
+#define WEEKS 2000000U
 
-void
-tl_plain_add (struct tl_node *node, const struct tl_client *client, pid_t pid)
+static bool
+has_attribute (int index, const char *name)
 {
-  for (unsigned i = 0; i < TL_PLAIN_CLIENTS && pid > 0; i++)
-    if (!node->plain.clients[i].client) {
-      node->plain.clients[i] = (struct tl_plain_client){
-          .client = client, .pid = pid, .searches = SEARCHES, .index = -1};
-      return;
-    }
+  char path[64];
+
+  snprintf (path, sizeof path, "/sys/block/nbd%d/%s", index, name);
+  return access (path, F_OK) == 0;
 }
 
-void
-tl_plain_remove (struct tl_node *node, const struct tl_client *client)
+/* 0 if there is none. */
+static uint64_t
+attribute (int index, const char *name)
 {
-  for (unsigned i = 0; i < TL_PLAIN_CLIENTS; i++)
-    if (node->plain.clients[i].client == client)
-      node->plain.clients[i] = (struct tl_plain_client){.client = NULL};
+  char path[64], text[32];
+
+  snprintf (path, sizeof path, "/sys/block/nbd%d/%s", index, name);
+  return host_line (path, text, sizeof text) ? strtoull (text, NULL, 10) : 0;
 }
 
-int
-tl_plain_device (const struct tl_node *node)
+/* The next device of the volume's size in DEVICES, which may be NULL; or -1. */
+static int
+next_device (const struct tl_node *node, DIR *devices)
 {
-  for (unsigned i = 0; i < TL_PLAIN_CLIENTS; i++)
-    if (node->plain.clients[i].client && node->plain.clients[i].index != -1)
-      return node->plain.clients[i].index;
+  for (const struct dirent *entry; devices && (entry = readdir (devices));) {
+    int index = (int)strtol (
+        entry->d_name + strcspn (entry->d_name, "0123456789"), NULL, 10);
+
+    if (strncmp (entry->d_name, "nbd", strlen ("nbd")) == 0 &&
+        attribute (index, "size") == node->config.size / 512)
+      return index;
+  }
+  if (devices)
+    closedir (devices);
   return -1;
 }
 
-/* ---- In the thread pool: the kernel may be waiting for the loop ---- */
-
-/* The first line of an attribute; empty if there is none. */
-static const char *
-attribute (const char *device, const char *name, char text[32])
-{
-  char path[320];
-  FILE *file;
-
-  snprintf (path, sizeof path, "/sys/block/%s/%s", device, name);
-  file = fopen (path, "re");
-  if (!file || !fgets (text, 32, file))
-    text[0] = '\0';
-  if (file)
-    fclose (file);
-  text[strcspn (text, "\n")] = '\0';
-  return text;
-}
-
 static uint64_t
-number (const char *device, const char *name)
+bit (int index)
 {
-  char text[32];
-
-  return strtoull (attribute (device, name, text), NULL, 10);
+  return UINT64_C (1) << index % 64;
 }
 
-/* The kernel keeps the id of the process that configured a device.  A device of
- * `twinlog attach` has an identifier, and its agent sets the timeouts.
- */
-static void
-examine (struct tl_node *node, const char *device)
+/* The kernel keeps the id of the process that configured a device. */
+static bool
+is_configured_by (int index, const struct tl_plain *client)
 {
-  uint64_t pid = number (device, "pid"), timeout;
-  char text[32];
-
-  if (!pid || number (device, "size") != node->config.size / 512 ||
-      attribute (device, "backend", text)[0])
-    return;
-  for (unsigned i = 0; i < TL_PLAIN_CLIENTS; i++) {
-    struct tl_plain_client *client = &node->plain.examined[i];
-
-    if (!client->searches || (uint64_t)client->pid != pid)
-      continue;
-    timeout = number (device, "queue/io_timeout");
-    client->timeout =
-        timeout == KERNEL_DEFAULT ? 0 : (unsigned)(timeout / 1000);
-    client->index = (int)strtol (device + strlen ("nbd"), NULL, 10);
-    client->failure = tl_nbd_set_timeouts (client->index, NULL, 0, 0);
-  }
-}
-
-static void
-search (uv_work_t *work)
-{
-  DIR *devices = opendir ("/sys/block");
-  const struct dirent *entry;
-
-  if (!devices)
-    return;
-  while ((entry = readdir (devices)))
-    if (strncmp (entry->d_name, "nbd", strlen ("nbd")) == 0)
-      examine (work->data, entry->d_name);
-  closedir (devices);
-}
-
-/* ---- On the loop ---- */
-
-static void
-searched (uv_work_t *work, int status)
-{
-  struct tl_node *node = work->data;
-
-  node->plain.busy = false;
-  tl_lock (node);
-  for (unsigned i = 0; i < TL_PLAIN_CLIENTS; i++) {
-    struct tl_plain_client *client = &node->plain.clients[i];
-    const struct tl_plain_client *found = &node->plain.examined[i];
-
-    if (!found->searches || found->client != client->client ||
-        found->pid != client->pid)
-      continue;
-    *client = *found;
-    client->searches = found->index == -1 ? found->searches - 1 : 0;
-    if (found->timeout && !found->failure)
-      tl_log_add (node, TL_INFO,
-                  "/dev/nbd%d: removed nbd-client's timeout of %u s, because "
-                  "this log must wait instead of failing",
-                  found->index, found->timeout);
-  }
-  tl_unlock (node);
-  tl_turn (node);
+  return client->pid > 0 && attribute (index, "pid") == (uint64_t)client->pid;
 }
 
 void
-tl_plain_look (struct tl_node *node, bool waits)
+tl_plain_begin (const struct tl_node *node, struct tl_plain *client)
 {
-  struct tl_plain *plain = &node->plain;
-  const struct tl_plain_client *timed = NULL;
-  bool due = false;
+  DIR *devices = opendir ("/sys/block");
 
-  if (plain->busy)
-    return;
+  for (int index; (index = next_device (node, devices)) != -1;)
+    if (has_attribute (index, "pid"))
+      client->before |= bit (index);
+}
+
+/* The process is another one after the fork of nbd-client -nonetlink, and is
+ * unknown over TCP or from a container.  Such a client may own a device that
+ * has appeared since its handshake.  A device of `twinlog attach` has a
+ * backend, and its agent sets the timeouts.
+ */
+int
+tl_plain_find (const struct tl_node *node, const struct tl_plain *client)
+{
+  DIR *devices = opendir ("/sys/block");
+  int own = -1, fresh = -1;
+
+  for (int index; (index = next_device (node, devices)) != -1;)
+    if (is_configured_by (index, client))
+      own = index;
+    else if (!(client->before & bit (index)) && has_attribute (index, "pid") &&
+             !has_attribute (index, "backend"))
+      fresh = index;
+  if (own == -1)
+    return fresh;
+  return has_attribute (own, "backend") ? -1 : own;
+}
+
+void
+tl_plain_hold (struct tl_node *node, struct tl_plain *client, int index)
+{
+  const char *failure = NULL;
+  bool waits, own;
+
   tl_lock (node);
-  memcpy (plain->examined, plain->clients, sizeof plain->examined);
+  waits = tl_core_hold (node->core) != TL_FAILS_EXPLICIT;
   tl_unlock (node);
-  for (unsigned i = 0; i < TL_PLAIN_CLIENTS && waits; i++) {
-    due = due || plain->examined[i].searches;
-    if (plain->examined[i].timeout && plain->examined[i].failure)
-      timed = &plain->examined[i];
+  if (waits)
+    failure = tl_nbd_set_timeouts (index, NULL,
+                                   has_attribute (index, "mq/1") ? WEEKS : 0,
+                                   TL_NBD_FOR_EVER);
+  /* The backend appears last, but before the kernel takes another message. */
+  if (has_attribute (index, "backend"))
+    return;
+  own = is_configured_by (index, client);
+  tl_lock (node);
+  client->refused |= failure != NULL;
+  if (own && !failure && !client->counted) {
+    client->counted = true;
+    node->plain.index = index;
+    node->plain.connections++;
   }
-  if (timed)
-    tl_trouble (node, TL_AT_TIMEOUT,
-                "/dev/nbd%d shows a timeout of %u s, which the node cannot "
-                "remove (%s): after a timeout, ZFS can lose acknowledged "
-                "writes. Export the pool, and replace nbd-client with twinlog "
-                "attach",
-                timed->index, timed->timeout, timed->failure);
-  else
-    tl_trouble_over (node, TL_AT_TIMEOUT,
-                     "the warning about nbd-client's timeout has ended");
-  plain->work.data = node;
-  plain->busy =
-      due && uv_queue_work (&node->loop, &plain->work, search, searched) == 0;
+  tl_unlock (node);
+  if (failure)
+    tl_trouble (node, TL_AT_PLAIN,
+                "/dev/nbd%d is refused, because the node cannot make its "
+                "requests wait (%s): run nbd-client -d /dev/nbd%d, and use "
+                "twinlog attach %s",
+                index, failure, index, node->config.volume);
+}
+
+void
+tl_plain_end (struct tl_node *node, const struct tl_plain *client)
+{
+  node->plain.connections -= client->counted;
+  if (client->refused)
+    node->trouble[TL_AT_PLAIN][0] = '\0';
 }

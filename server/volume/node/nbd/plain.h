@@ -1,44 +1,46 @@
-/* Devices that plain nbd-client has connected to either socket.  Their request
- * timeout would end a wait of rule T11 with an error, so the node removes the
- * timeout, or reports that it cannot.
+/* Devices that plain nbd-client has connected to either socket.  They would end
+ * a wait of rule T11 with an error: at their timeout, or when nbdkit exits.  So
+ * the node sets their timeouts before it serves their first request.
  */
 #ifndef TWINLOG_NODE_NBD_PLAIN_H
 #define TWINLOG_NODE_NBD_PLAIN_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
-#include <uv.h>
 
-struct tl_client;
 struct tl_node;
 
-#define TL_PLAIN_CLIENTS 16 /* more are not examined */
-
-struct tl_plain_client {
-  const struct tl_client *client; /* NULL: the slot is free */
-  pid_t pid;                      /* that connected */
-  unsigned searches;              /* for its device, still to be made */
-  int index;                      /* N of /dev/nbdN; -1: none is known */
-  unsigned timeout;               /* seconds that it had; 0: none is known */
-  const char *failure;            /* why it still has that, or NULL */
-};
-
+/* Of each client.  What (lock) means is in node/shared.h. */
 struct tl_plain {
-  struct tl_plain_client clients[TL_PLAIN_CLIENTS]; /* (lock) */
-  bool busy;                                        /* (loop) */
-  uv_work_t work;
-  struct tl_plain_client examined[TL_PLAIN_CLIENTS]; /* the work's copy */
+  pid_t pid;        /* that connected; 0: unknown */
+  uint64_t before;  /* the devices that were connected then, by N modulo 64 */
+  atomic_bool seen; /* its requests need no more tl_plain_find */
+  bool counted;     /* (lock) in tl_plain_device */
+  bool refused;     /* (lock) its device cannot wait, so its requests fail */
 };
 
-/* CLIENT was admitted; it has left.  These and the next: lock held. */
-void tl_plain_add (struct tl_node *node, const struct tl_client *client,
-                   pid_t pid);
-void tl_plain_remove (struct tl_node *node, const struct tl_client *client);
+/* (lock) Of the node. */
+struct tl_plain_device {
+  int index; /* N of /dev/nbdN, while it has connections */
+  unsigned connections;
+};
 
-/* N of such a /dev/nbdN, or -1. */
-int tl_plain_device (const struct tl_node *node);
+/* The client is being admitted.  These and the next: lock not held. */
+void tl_plain_begin (const struct tl_node *node, struct tl_plain *client);
 
-/* Once a second.  WAITS: the verdict of T11.  Loop thread, lock not held. */
-void tl_plain_look (struct tl_node *node, bool waits);
+/* At its first request, by which time the kernel shows the device: N of its
+ * /dev/nbdN, or -1.  It does not block.
+ */
+int tl_plain_find (const struct tl_node *node, const struct tl_plain *client);
+
+/* Make that device wait, or refuse CLIENT.  Not on the loop: the kernel may be
+ * waiting for that.
+ */
+void tl_plain_hold (struct tl_node *node, struct tl_plain *client, int index);
+
+/* CLIENT has left.  Lock held. */
+void tl_plain_end (struct tl_node *node, const struct tl_plain *client);
 
 #endif

@@ -139,6 +139,8 @@ take_turn (struct tl_nbd_client *client, struct batch *batch)
 {
   uint64_t before = batch->cost, until = before + TURN;
 
+  if (client->parked)
+    return false;
   while (client->zeroes.first && batch->cost < until &&
          client->zeroing < ZEROING && may_start (client, batch))
     start (batch, tl_nbd_pop (&client->zeroes));
