@@ -3,11 +3,12 @@
  */
 #include "help.h"
 #include "hold.h"
+#include "listener.h"
 #include "log.h"
+#include "options.h"
 #include "progress.h"
 #include "quit.h"
 #include "reload.h"
-#include "stale.h"
 
 #include "config/parameters.h"
 #include "core/frame.h"
@@ -23,7 +24,6 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
@@ -31,7 +31,6 @@
 static char help[8192];
 static struct tl_parameters parameters;
 static struct tl_node *node; /* from get_ready to cleanup */
-static bool listens;         /* nbdkit runs without -s */
 static bool forked;          /* or would be, in the background */
 
 /* nbdkit -D twinlog.core=1.  Its own nbdkit_debug would print only with -v. */
@@ -85,8 +84,8 @@ twinlog_config_complete (void)
 {
   char error[1024];
 
-  listens = nbdkit_stdio_safe ();
-  if (tl_parameters_check (&parameters, error, sizeof error) == -1) {
+  if (tl_parameters_check (&parameters, error, sizeof error) == -1 ||
+      tl_options_check (parameters.config.nbd, error, sizeof error) == -1) {
     cannot_start (error);
     return -1;
   }
@@ -165,7 +164,7 @@ twinlog_get_ready (void)
     return -1;
   }
   parameters.config.size = tl_node_size (node);
-  tl_stale_clear ();
+  tl_listener_clear ();
   if (twinlog_debug_core)
     tl_node_trace (node, tl_log_trace);
   return 0;
@@ -250,7 +249,7 @@ twinlog_open (int readonly)
   client = tl_node_admit (node, why, sizeof why);
   if (!client)
     nbdkit_error ("client refused: %s", why);
-  else if (listens)
+  else if (!tl_nbdkit.single)
     tl_hold_identify (node, client);
   return client;
 }

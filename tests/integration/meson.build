@@ -33,6 +33,7 @@ integration_tests = [
   'metrics',
   'multipath',
   'nbd_own',
+  'nbdkit_options',
   'ublk_offer',
   'notify',
   'one_file',

@@ -1,0 +1,8 @@
+/* The socket on which nbdkit listens. */
+#ifndef TWINLOG_PLUGIN_LISTENER_H
+#define TWINLOG_PLUGIN_LISTENER_H
+
+/* Remove the socket of --unix, if nobody listens there.  For get_ready. */
+void tl_listener_clear (void);
+
+#endif
