@@ -4,8 +4,12 @@
 
 #include "config/table.h"
 
+#include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
+#include <sys/socket.h>
+
+#define FIRST_ACTIVATED 3 /* SD_LISTEN_FDS_START */
 
 enum { HARMLESS = CHAR_MAX + 1, FILTER, VSOCK };
 
@@ -73,14 +77,28 @@ struct tl_nbdkit_options tl_nbdkit;
 static int count;
 static char **words;
 
+/* nbdkit has removed LISTEN_FDS from the environment.  But it has set
+ * FD_CLOEXEC on the unit's sockets, which no other inherited descriptor has.
+ */
+static bool
+is_activated (void)
+{
+  int listens = 0;
+  socklen_t size = sizeof listens;
+
+  getsockopt (FIRST_ACTIVATED, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size);
+  return listens && fcntl (FIRST_ACTIVATED, F_GETFD) == FD_CLOEXEC;
+}
+
 /* nbdkit tells a plugin none of its options, but glibc passes the arguments of
- * main to a constructor.
+ * main to a constructor.  No filter has opened a socket yet.
  */
 __attribute__ ((constructor)) static void
 at_load (int argc, char **argv)
 {
   count = argc;
   words = argv;
+  tl_nbdkit.default_port = !is_activated ();
 }
 
 static int
@@ -105,7 +123,14 @@ take (int option, bool built_in, char *error, size_t error_size)
   case 's':
     tl_nbdkit.single = true;
     break;
+  case 'i':
+  case 'p':
+  case VSOCK:
+    break;
+  default:
+    return 0;
   }
+  tl_nbdkit.default_port = false;
   return 0;
 }
 

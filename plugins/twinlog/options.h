@@ -10,6 +10,7 @@
 struct tl_nbdkit_options {
   const char *unix_path; /* of --unix, as typed; or NULL */
   bool single;           /* -s: the client is on standard input */
+  bool default_port;     /* neither an option nor a socket unit says where */
 };
 
 /* Set by tl_options_check, before there are threads. */

@@ -417,6 +417,7 @@ static struct nbdkit_plugin plugin = {
     .get_ready = twinlog_get_ready,
     .after_fork = twinlog_after_fork,
     .cleanup = twinlog_cleanup,
+    .preconnect = tl_listener_admit,
     .list_exports = twinlog_list_exports,
     .default_export = twinlog_default_export,
     .export_description = twinlog_export_description,

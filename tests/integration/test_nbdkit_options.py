@@ -1,12 +1,26 @@
-"""An option of nbdkit holds for the whole volume, or the node refuses it."""
+"""An option of nbdkit holds for the whole volume, or the node refuses it.  A
+network client is admitted only if somebody has asked for that.
+"""
 
 import os
 import re
 import shutil
+import sys
 
-from lib import pair
+from lib import network, pair
 from lib.pair import check, contains, equal
 from lib.refusals import refused
+
+UNASKED = ['client refused', '--unix', '--port']
+
+# Passes a listening socket as descriptor 3; with a first argument, as systemd.
+PASS_SOCKET = '''import os, socket, sys
+server = socket.create_server(('127.0.0.1', 10900))
+assert server.fileno() == 3
+server.set_inheritable(True)
+if sys.argv[1]:
+    os.environ.update(LISTEN_PID=str(os.getpid()), LISTEN_FDS='1')
+os.execvp(sys.argv[2], sys.argv[2:])'''
 
 
 def start(node, words):
@@ -86,6 +100,42 @@ def test_read_only():
     check(not os.path.exists(node.nbd), 'there is a second socket')
 
 
+def is_greeted(node, space, port):
+    """Does a TCP client get the handshake?  If not, one line says why."""
+    since = len(node.log())
+    greeting = space.run('bash', '-c',
+                         f'head -c8 </dev/tcp/127.0.0.1/{port}').stdout
+    lines = [line for line in node.log_lines(since) if UNASKED[0] in line]
+    equal(len(lines), 0 if greeting else 1, f'refusals in {node.log()!r}')
+    for line in lines:
+        contains(line, UNASKED, 'the refusal')
+    return greeting == 'NBDMAGIC'
+
+
+def test_network_clients():
+    network.requires_network()
+    node = pair.Pair().a
+    space = network.Namespace()
+    space.run('ip', 'link', 'set', 'lo', 'up')
+    launch = [sys.executable, '-c', PASS_SOCKET]
+    try:
+        for before, options, port, admitted in (
+                ([], [], 10809, False),
+                ([], ['-4', '-e', '--port'], 10809, False),
+                ([], ['-fp10900'], 10900, True),
+                ([], ['--po', '10809'], 10809, True),
+                ([], ['-i', '127.0.0.1'], 10809, True),
+                ([], ['--ip-addr=127.0.0.1'], 10809, True),
+                ([*launch, 'unit'], [], 10900, True),
+                ([*launch, ''], [], 10809, False)):
+            start(node, space.inside(before + without_unix(node, *options)))
+            equal(is_greeted(node, space, port), admitted,
+                  f'admitted with {before[3:]} {options}')
+            node.kill()
+    finally:
+        space.stop()
+
+
 def test_standard_input():
     """With -s the client need not be a socket."""
     result = pair.run(without_unix(pair.Pair().a, '-s'), env=pair.environment())
@@ -94,5 +144,5 @@ def test_standard_input():
 
 if __name__ == '__main__':
     pair.main(test_filters_that_change_data, test_harmless_options,
-              test_need_the_only_socket, test_read_only,
+              test_need_the_only_socket, test_read_only, test_network_clients,
               test_standard_input)
