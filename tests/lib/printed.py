@@ -21,13 +21,23 @@ def examples(page, heading):
             for paragraph in found[1].split('\n\n') if paragraph[:1] == ' ']
 
 
-def readme(heading):
-    """The fenced blocks of a section of README.md."""
+def readme_section(heading):
     with open(os.path.join(pair.SOURCE, 'README.md')) as file:
         found = re.search(rf'^## {re.escape(heading)}\n(.*?)^## ', file.read(),
                           re.M | re.S)
     pair.check(found, f'README.md has no heading {heading!r}')
-    return found[1].split('```\n')[1::2]
+    return found[1]
+
+
+def readme(heading):
+    """The fenced blocks of a section of README.md."""
+    return readme_section(heading).split('```\n')[1::2]
+
+
+def readme_table(heading):
+    """The two columns of a section's table, without its head."""
+    return dict(re.findall(r'^\| (.*) \| (.*) \|$', readme_section(heading),
+                           re.M)[1:])
 
 
 def setup_command(output):

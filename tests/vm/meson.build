@@ -89,7 +89,6 @@ debian_tests = {
   'confined': {'system': '-trixie'},
   'debian': {'functions': ['reboots']},
   'debian_upgrade': {},
-  'release_plain': {'script': 'release', 'functions': ['plain']},
 }
 foreach name : ['alone', 'by_hand', 'stops', 'without_package']
   debian_tests += {'debian_' + name: {'script': 'debian', 'functions': [name]}}
@@ -104,6 +103,9 @@ site_tests = {
   'kerberos': {},
   'mounts': {'functions': ['mounts']},
   'mounts_many': {'script': 'mounts', 'functions': ['many']},
+  'plain': {'functions': ['life']},
+  'plain_faults': {'script': 'plain', 'functions': ['faults']},
+  'trixie_plain': {'script': 'plain', 'system': '-trixie'},
   'plug': {'functions': ['plug']},
   'proof': {},
   'rdma_site': {'functions': ['site']},

@@ -1,12 +1,9 @@
 """Recipes for the package, typed as printed: the upgrades from earlier releases
-under an NFS client, the same with power cuts, the downgrade, and the README's
-use of plain nbdkit.
+under an NFS client, the same with power cuts, and the downgrade.
 
 TWINLOG_OLD_PACKAGE: the release to upgrade from (built from the history).
 """
 
-import re
-import subprocess
 
 from lib import pair, printed
 from lib.pair import check, equal
@@ -16,8 +13,6 @@ from lib.vm import debian, iscsi, storage, takeover, write_through
 from lib.vm.site import Site
 
 FIRST_TAKEOVER = '8e642de'  # 0.1.0
-TOLD = '/tmp/told'
-NO_WRITES = 0x80000  # PF_MEMALLOC_NOIO of the kernel, by PR_SET_IO_FLUSHER
 
 
 def old_service(commit):
@@ -142,62 +137,6 @@ def test_unreserved():
               'on-hang after the upgrade')
 
 
-def is_io_flusher(machine, stat):
-    """STAT is the path of the process's /proc/PID/stat, or of copies."""
-    return int(machine.text(f'cat {stat}').split()[8]) & NO_WRITES != 0
-
-
-def check_privileges(machine):
-    machine.wait(f'test -s {TOLD}')
-    check(is_io_flusher(machine, '/proc/$(pidof nbdkit)/stat'),
-          'the node lacks PR_SET_IO_FLUSHER')
-    check(not is_io_flusher(machine, TOLD),
-          'the notify= command inherits PR_SET_IO_FLUSHER')
-
-
-def check_nbd_client(lab, attach):
-    """Only the primary can be attached, and it can be detached again."""
-    equal(lab.a.text('blockdev --getsize64 /dev/nbd0'),
-          str(storage.SIZE * pair.MIB), 'size of the device')
-    equal(lab.b.run(attach, may_fail=True).status, 1, 'status on the secondary')
-    lab.a.run('zpool export tank && udevadm settle && nbd-client -d /dev/nbd0')
-    lab.a.wait('nbd-client -c /dev/nbd0; [ $? = 1 ]', 30)
-    lab.a.run(f'{attach} && zpool import -o cachefile=none tank')
-    check(storage.pool_is_healthy(lab.a), 'the pool is healthy')
-
-
-def test_plain():
-    """Only the size differs, because a guest has less memory."""
-    debian.package()
-    lab = debian.Lab().start()
-    takeover.each(lab.nodes, debian.by_dpkg)
-    client = subprocess.check_output(  # the small guests have it
-        ['cpio', '--quiet', '-i', '--to-stdout', '-F', lab.path('initrd'),
-         'usr/bin/nbd-client'])
-    for machine in lab.nodes:
-        machine.run('cd /sbin; cat >nbd-client && chmod +x nbd-client',
-                    data=client)
-    lab.a.run(f'zpool create -o ashift=12 tank {debian.DATA_DISK}'
-              ' && zfs create tank/data')
-    recipe = printed.readme('Plain nbdkit')[0].replace('8G', f'{storage.SIZE}M')
-    on_b, on_a, afterwards = ('set -e #' + part
-                              for part in recipe.split('# on ')[1:])
-    lab.b.run(on_b)
-    lab.a.run(on_a)
-    check_nbd_client(lab, re.search('nbd-client .*', on_a)[0])
-    lab.a.run(f'echo 3600 >{storage.PARAMETERS}/zfs_txg_timeout; zpool sync')
-    lab.a.write_files('plain')
-    check(storage.log_writes(lab.a) >= 15, 'the files went through the log')
-    lab.a.power_cut()
-    lab.b.run(afterwards)
-    lab.b.await_pool()
-    print(f'{storage.nothing_is_lost(lab.b)} files acknowledged, 0 lost')
-    lab.a.start()
-    lab.a.run(re.search('nbdkit .*', on_a)[0]
-              + f' notify="cat /proc/self/stat >>{TOLD}"')
-    check_privileges(lab.a)
-
-
 if __name__ == '__main__':
     pair.main(test_upgrade, test_previous, test_downgrade,
-              test_plugs, test_unreserved, test_plain)
+              test_plugs, test_unreserved)
