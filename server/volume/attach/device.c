@@ -1,5 +1,6 @@
 #include "attach/device.h"
 #include "attach/ublk.h"
+#include "blockdev/timeouts.h"
 #include "lib/host.h"
 
 #include "core/view.h"
@@ -15,7 +16,6 @@
 #include <unistd.h>
 
 #define BLOCK_DIRECTORY "/sys/block"
-#define MARK "twinlog"
 #define INDEX_MOST 1048575
 
 int
@@ -96,7 +96,7 @@ device_size (int index)
 void
 device_identifier (const char *uuid, const char *volume, char *text)
 {
-  snprintf (text, DEVICE_IDENTIFIER_SIZE, MARK " %s %s", uuid, volume);
+  snprintf (text, DEVICE_IDENTIFIER_SIZE, TL_NBD_MARK "%s %s", uuid, volume);
 }
 
 static bool
@@ -127,7 +127,7 @@ device_volume (int index, char *volume, size_t size)
   const char *last;
 
   if (!read_identifier (index, text) ||
-      strncmp (text, MARK " ", strlen (MARK " ")) != 0)
+      strncmp (text, TL_NBD_MARK, strlen (TL_NBD_MARK)) != 0)
     return false;
   last = strrchr (text, ' ') + 1;
   snprintf (volume, size, "%s", last);

@@ -2,6 +2,9 @@
 #ifndef TWINLOG_BLOCKDEV_TIMEOUTS_H
 #define TWINLOG_BLOCKDEV_TIMEOUTS_H
 
+/* How the identifier of a device of `twinlog attach` begins. */
+#define TL_NBD_MARK "twinlog "
+
 /* Seconds: the kernel has no such setting. */
 #define TL_NBD_FOR_EVER 1000000000U
 

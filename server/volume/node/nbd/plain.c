@@ -33,6 +33,30 @@ attribute (int index, const char *name)
   return host_line (path, text, sizeof text) ? strtoull (text, NULL, 10) : 0;
 }
 
+/* What the device was named when it was connected; it may be empty. */
+struct backend {
+  char text[256];
+};
+
+static struct backend
+backend_of (int index)
+{
+  struct backend backend;
+  char path[64];
+
+  snprintf (path, sizeof path, "/sys/block/nbd%d/backend", index);
+  host_line (path, backend.text, sizeof backend.text);
+  return backend;
+}
+
+/* A device of `twinlog attach`, whose agent sets the timeouts. */
+static bool
+has_agent (int index)
+{
+  return strncmp (backend_of (index).text, TL_NBD_MARK, strlen (TL_NBD_MARK)) ==
+         0;
+}
+
 /* The next device of the volume's size in DEVICES, which may be NULL; or -1. */
 static int
 next_device (const struct tl_node *node, DIR *devices)
@@ -75,8 +99,7 @@ tl_plain_begin (const struct tl_node *node, struct tl_plain *client)
 
 /* The process is another one after the fork of nbd-client -nonetlink, and is
  * unknown over TCP or from a container.  Such a client may own a device that
- * has appeared since its handshake.  A device of `twinlog attach` has a
- * backend, and its agent sets the timeouts.
+ * has appeared since its handshake.
  */
 int
 tl_plain_find (const struct tl_node *node, const struct tl_plain *client)
@@ -88,16 +111,17 @@ tl_plain_find (const struct tl_node *node, const struct tl_plain *client)
     if (is_configured_by (index, client))
       own = index;
     else if (!(client->before & bit (index)) && has_attribute (index, "pid") &&
-             !has_attribute (index, "backend"))
+             !has_agent (index))
       fresh = index;
   if (own == -1)
     return fresh;
-  return has_attribute (own, "backend") ? -1 : own;
+  return has_agent (own) ? -1 : own;
 }
 
 void
 tl_plain_hold (struct tl_node *node, struct tl_plain *client, int index)
 {
+  struct backend backend = backend_of (index);
   const char *failure = NULL;
   bool waits, own;
 
@@ -105,11 +129,11 @@ tl_plain_hold (struct tl_node *node, struct tl_plain *client, int index)
   waits = tl_core_hold (node->core) != TL_FAILS_EXPLICIT;
   tl_unlock (node);
   if (waits)
-    failure = tl_nbd_set_timeouts (index, NULL,
+    failure = tl_nbd_set_timeouts (index, *backend.text ? backend.text : NULL,
                                    has_attribute (index, "mq/1") ? WEEKS : 0,
                                    TL_NBD_FOR_EVER);
-  /* The backend appears last, but before the kernel takes another message. */
-  if (has_attribute (index, "backend"))
+  /* The backend may appear last, but before the kernel takes a message. */
+  if (has_agent (index))
     return;
   own = is_configured_by (index, client);
   tl_lock (node);
