@@ -6,12 +6,16 @@
 #include <nbdkit-plugin.h>
 
 #include <pthread.h>
-#include <stdbool.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <time.h>
 #include <unistd.h>
 
-static pthread_t thread;
+static pthread_t thread, signal_thread;
 static struct tl_node *watched;
+static sem_t signalled;
+static atomic_int clients; /* of nbdkit's sockets */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed; /* monotonic clock */
@@ -47,6 +51,69 @@ tl_quit_wanted (void)
   return nbdkit_nanosleep (0, 1) == -1;
 }
 
+/* A filter may end nbdkit while a signal stops the node. */
+static bool
+stop_node (void)
+{
+  static pthread_mutex_t stopping = PTHREAD_MUTEX_INITIALIZER;
+  bool ended;
+
+  pthread_mutex_lock (&stopping);
+  ended = tl_node_stop (watched);
+  pthread_mutex_unlock (&stopping);
+  return ended;
+}
+
+void
+tl_quit_count (int more)
+{
+  clients += more;
+}
+
+static void
+on_signal (int number)
+{
+  sem_post (&signalled);
+}
+
+/* Once nbdkit quits, it fails each request without asking the plugin:
+ * protocol_recv_request_send_reply.  So it must not learn of the signal while
+ * it has a client whose requests wait (rule T11).
+ */
+static void *
+await_signal (void *opaque)
+{
+  sem_wait (&signalled);
+  if (tl_quit_wanted ())
+    return NULL;
+  tl_node_drain_at_shutdown (watched);
+  if (clients > 0) {
+    stop_node ();
+    if (tl_node_withholds (watched) != TL_WITHHELD_NOT)
+      _exit (tl_node_unclean (watched));
+  }
+  nbdkit_shutdown ();
+  return NULL;
+}
+
+static int
+take_signals (void)
+{
+  static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT};
+  struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
+  sigset_t all, before;
+  int error;
+
+  sem_init (&signalled, 0, 0);
+  sigfillset (&all);
+  pthread_sigmask (SIG_SETMASK, &all, &before);
+  error = pthread_create (&signal_thread, NULL, await_signal, NULL);
+  pthread_sigmask (SIG_SETMASK, &before, NULL);
+  for (size_t i = 0; !error && i < sizeof numbers / sizeof *numbers; i++)
+    sigaction (numbers[i], &action, NULL);
+  return error;
+}
+
 static void *
 watch (void *opaque)
 {
@@ -56,7 +123,7 @@ watch (void *opaque)
   while (nbdkit_nanosleep (3600, 0) == 0)
     continue;
   then = after (1000);
-  ended = tl_node_stop (watched);
+  ended = stop_node ();
   if (tl_node_unclean (watched))
     _exit (1);
   if (!ended)
@@ -87,7 +154,7 @@ tl_quit_watch (struct tl_node *node)
   pthread_cond_init (&changed, &attributes);
   pthread_condattr_destroy (&attributes);
   watched = node;
-  error = pthread_create (&thread, NULL, watch, NULL);
+  error = take_signals () ?: pthread_create (&thread, NULL, watch, NULL);
   if (error)
     watched = NULL;
   return error;
@@ -106,6 +173,7 @@ tl_quit_finish (void)
   saves = tl_node_may_save (watched);
   /* With -s nbdkit ends when its client does, and nothing has quit yet. */
   nbdkit_shutdown ();
+  sem_post (&signalled);
   pthread_mutex_lock (&lock);
   while (!(ok = wait_until (&then, &stopped)) && saves) {
     saves = tl_node_may_save (watched);
@@ -114,6 +182,7 @@ tl_quit_finish (void)
   pthread_mutex_unlock (&lock);
   if (!ok)
     _exit (tl_node_unclean (watched));
+  pthread_join (signal_thread, NULL);
   tl_node_close (watched);
   watched = NULL;
   pthread_mutex_lock (&lock);

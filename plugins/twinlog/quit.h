@@ -12,9 +12,12 @@ struct tl_node;
 /* After the fork: has nbdkit been told to end? */
 bool tl_quit_wanted (void);
 
-/* After the fork: watch.  When nbdkit quits, NODE is stopped, which fails what
- * waits; if nbdkit does not come to tl_quit_finish within a second, the process
- * ends.  0, or an errno value.
+/* nbdkit's sockets have MORE clients, or fewer. */
+void tl_quit_count (int more);
+
+/* After the fork: watch, and take over the signals that end nbdkit.  When it
+ * quits, NODE is stopped; if nbdkit does not come to tl_quit_finish within a
+ * second, the process ends.  0, or an errno value.
  */
 int tl_quit_watch (struct tl_node *node);
 

@@ -247,9 +247,12 @@ twinlog_open (int readonly)
     return NULL;
   }
   client = tl_node_admit (node, why, sizeof why);
-  if (!client)
+  if (!client) {
     nbdkit_error ("client refused: %s", why);
-  else if (!tl_nbdkit.single)
+    return NULL;
+  }
+  tl_quit_count (1);
+  if (!tl_nbdkit.single)
     tl_hold_identify (node, client);
   return client;
 }
@@ -257,6 +260,7 @@ twinlog_open (int readonly)
 static void
 twinlog_close (void *handle)
 {
+  tl_quit_count (-1);
   tl_node_leave (node, handle);
 }
 

@@ -34,6 +34,11 @@ void tl_node_trace (struct tl_node *node, bool (*print) (const char *line));
  */
 int tl_node_start (struct tl_node *node, char *error, size_t error_size);
 
+/* Before tl_node_stop: if the machine is shutting down, have its pools stop
+ * using the log.  That takes up to a minute.  Signals must be blocked.
+ */
+void tl_node_drain_at_shutdown (struct tl_node *node);
+
 /* Seconds that tl_node_stop waits for the spool's last checkpoint, at most. */
 #define TL_LAST_CHECKPOINT 60
 

@@ -1,4 +1,4 @@
 node_sources += files(
   'arbiter.c',
-  'notify.c',
+  'notify.c', 'shutdown.c',
 )
