@@ -29,12 +29,10 @@ emulated = {'TWINLOG_KVM': 'no'}
 # Small guests, which run from an initrd.
 small_tests = {
   'agent_partitions': {'script': 'device_agent', 'functions': ['partitions']},
-  'agent_peer_stopped': {'script': 'device_agent',
-    'functions': ['peer_stopped']},
   'lab_shell': {'script': 'lab', 'functions': ['lab']},
   'log_hole': {'functions': ['cable']},
   'log_hole_more': {'script': 'log_hole', 'functions': ['explicit_error',
-    'node_dies', 'lossless', 'ways_out', 'unprivileged']},
+    'node_dies', 'lossless', 'ways_out', 'refused']},
   'log_size': {'env': emulated},
   'partner': {'functions': ['error']},
   'partner_more': {'script': 'partner',

@@ -12,17 +12,17 @@ import time
 from lib import pair
 from lib.pair import check, equal, stays, wait_for
 from lib.vm import storage
-from lib.vm.attached import (KEPT, clients, create_kept_alone, create_kept_pair,
-                             end_load, kernel_is_quiet, kill_node, load_goes_on,
-                             log_of, start_load, start_log, suspend_node,
-                             write_block)
+from lib.vm.attached import (FAILS, KEPT, clients, create_kept_alone,
+                             create_kept_pair, end_load, kernel_is_quiet,
+                             kill_node, load_goes_on, log_of, start_load,
+                             start_log, suspend_node, write_block)
 from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, VOLUME, attach, detach
 
 KILLS = int(os.environ.get('TWINLOG_NODE_KILLS', '5'))
 FREEZES = 3
-# Of the nodes.  The kernel's time-out is 5 seconds more, and what was in flight
-# when nbdkit died waits so long.
+# Of the nodes.  With on-partner-loss=error, the kernel's time-out is 5 seconds
+# more.
 DEADLINE = 5
 
 
@@ -93,13 +93,13 @@ def keep_running(machine):
     aborts where a client goes away in the middle of several requests."""
     if machine.run('pidof nbdkit', may_fail=True).status:
         print('nbdkit aborted', flush=True)
-        storage.start_node(machine, **{**KEPT, 'deadline': DEADLINE})
+        storage.start_node(machine, **{**KEPT, **FAILS, 'deadline': DEADLINE})
 
 
 def test_frozen():
     """A frozen node still has the requests that the kernel sends again."""
     lab = Lab().start()
-    create_kept_alone(lab.a, deadline=DEADLINE)
+    create_kept_alone(lab.a, deadline=DEADLINE, **FAILS)
     start_log(lab.a)
     attach(lab.a, '--reconnect 600')  # however slow this machine is
     start_load(lab.a, f'--filename={NAME} --direct=1 --rw=randwrite --bs=4k'
@@ -117,7 +117,7 @@ def test_late_requests():
     """While the node counts another connection, which may be the old one,
     the device gets no new one."""
     lab = Lab().start()
-    create_kept_alone(lab.a, deadline=DEADLINE)
+    create_kept_alone(lab.a, deadline=DEADLINE, **FAILS)
     start_log(lab.a)
     attach(lab.a, '--reconnect 600')  # however slow this machine is
     # It sends nothing, so that its connection outlives the freeze.

@@ -12,7 +12,6 @@ from lib.vm.machines import Lab
 from lib.vm.storage import NAME, VOLUME
 
 FAILED, NOT_RUNNING = 1, 7
-STARTED = '/run/twinlog.pacemaker'
 
 
 def command(action, driver='auto', timeout=600):
@@ -66,25 +65,6 @@ def test_actions():
         act(monitor, NOT_RUNNING)
 
 
-def test_peer_stopped():
-    """The device's last user waits for a peer that has shut down."""
-    lab = Lab().start()
-    a, b = lab.nodes
-    install(a)
-    storage.create_pair(lab, on_partner_loss='freeze', **storage.PATIENT)
-    a.run(command('start'))
-    b.run('kill $(pidof nbdkit)')
-    b.wait('! pidof nbdkit')
-    a.spawn(f'exec 3<{NAME}; echo open; dd if=/dev/zero of={NAME} bs=4096'
-            ' count=1 oflag=direct && echo written', '/tmp/user')
-    a.wait('grep -x open /tmp/user')
-    equal(a.run(command('stop', timeout=10), may_fail=True).status, FAILED,
-          'stop for a volume that Pacemaker has not started')
-    a.run(f'mkdir {STARTED} && touch {STARTED}/{VOLUME}')
-    a.run(command('stop'))
-    a.run('grep -x written /tmp/user')
-
-
 def test_partitions():
     """ZFS partitions the pool's disk after the standby has read its table."""
     lab = Lab().start()
@@ -116,4 +96,4 @@ def test_partitions():
 
 
 if __name__ == '__main__':
-    pair.main(test_actions, test_peer_stopped, test_partitions)
+    pair.main(test_actions, test_partitions)

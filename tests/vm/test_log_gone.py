@@ -1,11 +1,12 @@
-"""The node of the active machine ends and does not come back: the kernel keeps
-requests as long as it was told, ZFS answers all the time and goes on through
-its main pool, and takes the log back once the node is there again."""
+"""With on-partner-loss=error, the node of the active machine ends and does not
+come back: the kernel keeps requests as long as it was told, ZFS answers all the
+time and goes on through its main pool, and takes the log back once the node is
+there again."""
 
 from lib import pair
 from lib.pair import check, wait_for
 from lib.vm import storage
-from lib.vm.attached import KEPT, kill_node, write_block
+from lib.vm.attached import FAILS, KEPT, kill_node, write_block
 from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, more_files
 
@@ -20,7 +21,7 @@ def uptime(machine):
 def test_times():
     """A request waits as long as `--reconnect` says, and no shorter."""
     lab = Lab().start()
-    storage.create_pair(lab, **KEPT)
+    storage.create_pair(lab, **KEPT, **FAILS)
     storage.attach(lab.a, f'--reconnect {RECONNECT}')
     write_block(lab.a)
     kill_node(lab.a)
@@ -31,14 +32,14 @@ def test_times():
           f'written without a node: {written}')
     print(f'a write without a node failed after {took:.1f} s')
     check(took >= RECONNECT - 1, f'it failed after {took:.1f} s')
-    storage.start_node(lab.a, **KEPT)
+    storage.start_node(lab.a, **KEPT, **FAILS)
     lab.a.wait(f'dd if=/dev/zero of={NAME} bs=4096 count=1 oflag=direct'
                ' conv=notrunc')
 
 
 def test_pool():
     lab = Lab().start()
-    parameters = {**KEPT, 'deadline': 5}
+    parameters = {**KEPT, **FAILS, 'deadline': 5}
     storage.create_pair(lab, **parameters)
     storage.attach(lab.a, f'--reconnect {RECONNECT}')
     storage.create_pool(lab.a)

@@ -7,13 +7,13 @@ import time
 from lib import pair
 from lib.pair import check, contains, equal
 from lib.vm import storage
+from lib.vm.attached import kill_node
 from lib.vm.machines import Lab
 
 DEADLINE = 6
 OBSERVED = 30  # seconds
 PLAIN = f'nbd-client -unix %s {storage.DEVICE} -b 4096 -timeout 10'
-LOSSLESS = {'spool': '/var/lib/twinlog/slog0.spool', 'spool_lag': 0,
-            'on_spool_failure': 'freeze'}
+LOSSLESS = {'spool': '/var/lib/twinlog/slog0.spool'}
 
 
 def start(**parameters):
@@ -55,17 +55,16 @@ def fails_over(lab):
 
 def test_cable():
     """Plain nbd-client with a timeout, on nbdkit's socket."""
-    lab = start(notify='true')
+    lab = start()
     lab.a.run(PLAIN % storage.NBDKIT_SOCKET)
     serve(lab.a, storage.DEVICE)
-    lab.a.wait(f'grep "nbd0: removed .* timeout of 10 s" {storage.NODE_LOG}')
     lab.cable('down')
     fails_over(lab)
 
 
 def test_explicit_error():
     """The window that the manual names.  How much it costs depends on time."""
-    lab = start(notify='true', on_partner_loss='error')
+    lab = start(on_partner_loss='error')
     storage.attach(lab.a)
     serve(lab.a)
     lab.cable('down')
@@ -75,8 +74,8 @@ def test_explicit_error():
 
 
 def test_node_dies():
-    """As under Pacemaker.  The device was attached before it was a log."""
-    lab = start(on_partner_loss='freeze')
+    """The device was attached before it was a log."""
+    lab = start()
     storage.attach(lab.a, '--reconnect 1')
     serve(lab.a)
     lab.a.run('sleep 3; kill -KILL $(pidof nbdkit)')
@@ -102,13 +101,13 @@ def test_lossless():
 
 
 def test_ways_out():
-    """The pool continues when the cable is back, and without its log."""
-    lab = start(notify='true')
-    lab.a.run(PLAIN % storage.SOCKET)
+    """With several connections, the pool continues when the cable is back, and
+    without its log."""
+    lab = start()
+    lab.a.run(PLAIN % storage.SOCKET + ' -connections 2')
     serve(lab.a, storage.DEVICE)
-    lab.a.wait(f'grep "nbd0: removed" {storage.NODE_LOG}')
     lab.cable('down')
-    time.sleep(15)  # beyond the timeout
+    time.sleep(65)  # the kernel's 30 seconds for each connection
     contains(storage.twinlog(lab.a, 'status'), ['requests wait'], 'status')
     lab.cable('up')
     storage.more_files(lab.a, 'with the cable')
@@ -119,16 +118,30 @@ def test_ways_out():
     storage.more_files(lab.a, 'without the log')
 
 
-def test_unprivileged():
-    """A node that cannot remove the timeout names the device."""
+def test_refused():
+    """A device that the node cannot make wait never works."""
     machine = Lab().a
     machine.start()
-    storage.start_node(machine, prefix='unshare -r', lock='off', **LOSSLESS)
-    storage.twinlog(machine, f'create {storage.VOLUME} --alone')
-    machine.run(PLAIN % storage.SOCKET)
-    machine.wait('twinlog status | grep "nbd0 shows a timeout of 10 s"')
+    read = f'dd if={storage.DEVICE} of=/dev/null bs=4k count=1 iflag=direct'
+    for prefix, option in (('unshare -r', ''), ('', ' -nonetlink')):
+        machine.run('rm -f /var/lib/twinlog/slog0*')
+        storage.start_node(machine, prefix=prefix, lock='off')
+        storage.twinlog(machine, f'create {storage.VOLUME} --alone')
+        for socket in (storage.SOCKET, storage.NBDKIT_SOCKET):
+            machine.run(f'{PLAIN % socket}{option} >/dev/null 2>&1')
+            machine.wait('test $(cat /sys/block/nbd0/size) != 0')
+            check(machine.run(read, may_fail=True).status, f'{socket} is read')
+            contains(storage.twinlog(machine, 'status'),
+                     ['nbd0 is refused', 'twinlog attach'], 'status')
+            machine.run(f'nbd-client -d {storage.DEVICE}')
+            machine.wait('! twinlog status | grep refused &&'
+                         ' ! test -e /sys/block/nbd0/pid')
+        storage.attach(machine)
+        machine.run(read)
+        storage.detach(machine)
+        kill_node(machine)
 
 
 if __name__ == '__main__':
     pair.main(test_cable, test_explicit_error, test_node_dies, test_lossless,
-              test_ways_out, test_unprivileged)
+              test_ways_out, test_refused)

@@ -5,7 +5,7 @@ are what stays."""
 from lib import pair
 from lib.pair import check, equal
 from lib.vm import storage
-from lib.vm.attached import create_kept_pair
+from lib.vm.attached import FAILS, create_kept_pair
 from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME
 
@@ -26,7 +26,7 @@ def read(machine):
 
 def test_write_fails():
     lab = Lab().start()
-    create_kept_pair(lab, deadline=5)
+    create_kept_pair(lab, deadline=5, **FAILS)
     storage.attach(lab.a, '--reconnect 5')
     write(lab.a, b'a')
     lab.a.pause()

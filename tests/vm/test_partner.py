@@ -68,12 +68,13 @@ def goes_on(**parameters):
 def test_error():
     """ZFS goes on through its main pool, and takes the log back."""
     lab = Lab().start()
-    storage.pool_under_load(lab, 'partner', deadline=DEADLINE)
+    parameters = {'deadline': DEADLINE, 'on_partner_loss': 'error'}
+    storage.pool_under_load(lab, 'partner', **parameters)
     lose_partner(lab)
     more_files(lab.a, 'without the partner')
     say_stall(lab, 'without the partner')
     contains(storage.twinlog(lab.a, 'status'), ['suspended'], 'status')
-    partner_returns(lab, deadline=DEADLINE)
+    partner_returns(lab, **parameters)
     lab.a.run(f'zpool clear tank {storage.NAME}')
     wait_for(lambda: storage.pool_is_healthy(lab.a), 'the pool is healthy',
              SLOW)
@@ -89,9 +90,9 @@ def test_continue():
 
 
 def test_freeze():
-    """Nothing ends, and nothing fails, until the partner is back."""
+    """The default: nothing ends or fails until the partner is back."""
     lab = Lab().start()
-    parameters = {'deadline': DEADLINE, 'on_partner_loss': 'freeze'}
+    parameters = {'deadline': DEADLINE}
     storage.pool_under_load(lab, 'partner', **parameters)
     lose_partner(lab)
     before = storage.acknowledged(lab.a)

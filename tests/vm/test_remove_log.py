@@ -8,6 +8,7 @@ a dataset that is not mounted: these tests follow twinlog-recovery(7).
 from lib import pair
 from lib.pair import check
 from lib.vm import storage
+from lib.vm.attached import FAILS
 from lib.vm.machines import Lab
 from lib.vm.storage import NAME, PATIENT, more_files
 
@@ -51,7 +52,7 @@ def test_normal():
 def test_degraded():
     """The partner lost its power, and the log fails."""
     lab = Lab().start()
-    storage.pool_under_load(lab, 'remove', deadline=DEADLINE)
+    storage.pool_under_load(lab, 'remove', deadline=DEADLINE, **FAILS)
     lab.b.power_cut()
     storage.await_states(lab.a, 'Connecting')
     more_files(lab.a, 'without the partner')
@@ -63,7 +64,7 @@ def test_degraded():
 def test_given_up():
     """... and ZFS uses the log no more: first the node, then ZFS go on."""
     lab = Lab().start()
-    storage.pool_under_load(lab, 'remove', deadline=DEADLINE)
+    storage.pool_under_load(lab, 'remove', deadline=DEADLINE, **FAILS)
     leave_blocks(lab.a)
     lab.b.power_cut()
     lab.a.wait('zpool status tank | grep -E "slog0 +(FAULTED|UNAVAIL)"')

@@ -16,9 +16,9 @@ from lib.vm.storage import PATIENT, VOLUME
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '1'))
 SPOOL = f'/var/lib/twinlog/{VOLUME}.spool'
-LAG = 1.0  # seconds, the default
+LAG = 1.0  # seconds
 SLACK = 2.0  # an emulated machine may be held up for so long
-PARAMETERS = {**PATIENT, 'spool': SPOOL}
+PARAMETERS = {**PATIENT, 'spool': SPOOL, 'spool_lag': LAG}
 
 
 def status(machine):

@@ -15,7 +15,7 @@ from lib.pair import (BLOCK, FAILED, MIB, REFUSED, TIMED_OUT, check, contains,
                       equal, wait_for)
 from lib.rounds import work_until
 from lib.vm import machines, storage, targets
-from lib.vm.attached import (KEPT, agent, create_kept_pair, in_place,
+from lib.vm.attached import (FAILS, KEPT, agent, create_kept_pair, in_place,
                              kernel_is_quiet, kill_node, log_of, start_log,
                              suspend_node, write_block)
 from lib.vm.machines import SLOW
@@ -173,7 +173,8 @@ def test_device():
 
     def start():
         storage.start_node(machine, prefix='/bin/setpriv --reuid 65534'
-                           ' --regid 65534 --clear-groups', lock='off', **KEPT)
+                           ' --regid 65534 --clear-groups', lock='off', **KEPT,
+                           **FAILS)
     start()
     twinlog(machine, f'create {VOLUME} --alone')
     check_device(machine)
@@ -234,7 +235,7 @@ def kill_in_place(machine):
 
 def test_role_lost_and_frozen():
     lab = Lab().start()
-    create_kept_pair(lab, on_partner_loss='freeze', deadline=5)
+    create_kept_pair(lab, deadline=5)
     start_log(lab.a)
     attach(lab.a)
     lab.a.spawn(f'sleep 600 <{NAME} & echo $! >/tmp/user', '/dev/null')

@@ -8,6 +8,8 @@ from lib.vm import storage
 from lib.vm.storage import NAME, VOLUME, twinlog
 
 KEPT = {'deadline': 20, 'store': '/dev/shm/slog0'}
+# The kernel has timeouts only under this policy.
+FAILS = {'on_partner_loss': 'error'}
 LOAD = '/var/log/load'
 SYSLOG = '/var/log/syslog'
 
