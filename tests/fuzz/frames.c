@@ -91,12 +91,6 @@ __wrap_tl_store_reserve (struct tl_store *store, uint64_t offset,
 }
 
 void
-__wrap_tl_core_hold_facts (struct tl_core *unused,
-                           const struct tl_hold_facts *facts)
-{
-}
-
-void
 __wrap_tl_poke (struct tl_node *unused)
 {
 }

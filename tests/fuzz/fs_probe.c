@@ -1,4 +1,4 @@
-/* The content of a volume, as the warning of XFS and ext4 reads it.  An input
+/* The content of a volume, as the search for a ZFS label reads it.  An input
  * is the size in sectors, then pieces: offset, length and bytes.  The rest of
  * the volume is zero.  The probe stays within the volume and its bounds.
  */
@@ -38,12 +38,19 @@ fuzz_one (struct tl_reader *in)
   struct volume volume = {.size = tl_get (in, 3) * 512};
 
   volume.pieces = *in;
-  HOLDS (tl_fs_probe (read_volume, &volume, volume.size) < 2 * TL_FS_EXT4);
+  tl_fs_has_zfs (read_volume, &volume, volume.size);
 }
 
 #define PIECE(offset, text)                                                    \
   (seed_number (offset, 4), seed_number (sizeof (text) - 1, 1),                \
    seed_bytes (text, sizeof (text) - 1))
+
+static void
+seed_label (unsigned start)
+{
+  PIECE (start + 16384, "\1\1");
+  PIECE (start + 131032, "\x11\x7a\x0c\xb1\x7a\xda\x10\x02");
+}
 
 /* A volume of 32 MiB whose MBR has one partition of TYPE, from sector 1. */
 static void
@@ -59,28 +66,21 @@ seed_mbr (unsigned type)
 void
 fuzz_seeds (void)
 {
-  seed_mbr (0x83); /* with an XFS log that has wrapped */
-  PIECE (512, "\0\0\0\2");
-  PIECE (1024, "\xfe\xed\xba\xbe\0\0\0\2\0\0\0\2\0\0\0\0\0\0\0\2");
-  PIECE (1324, "\0\0\0\1");
+  seed_mbr (0x83);
+  seed_label (512);
   seed_end ();
   seed_mbr (0x05); /* whose chain is a loop */
   PIECE (512 + 450, "\5");
   PIECE (512 + 510, "\x55\xaa");
   seed_end ();
-  seed_mbr (0xee); /* and a GPT with an ext4 journal */
+  seed_mbr (0xee); /* and a GPT */
   PIECE (512, "EFI PART");
   PIECE (512 + 72, "\2\0\0\0\0\0\0\0\x80\0\0\0\x80");
   PIECE (1024, "\1");
   PIECE (1024 + 32, "\0\x08\0\0\0\0\0\0\0\x80");
-  PIECE (0x100438, "\x53\xef");
-  PIECE (0x10044c, "\1");
-  PIECE (0x100460, "\x08");
+  seed_label (0x100000);
   seed_end ();
-  seed_number (4096, 3); /* a whole XFS, and a ZFS label */
-  PIECE (0x100000, "XFSB\0\0\x10\0");
-  PIECE (0x100037, "\1");
-  PIECE (0x100078, "\x0c");
-  PIECE (16384, "\1\1");
+  seed_number (4096, 3); /* no table */
+  seed_label (0x100000);
   seed_end ();
 }

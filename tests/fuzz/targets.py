@@ -45,7 +45,7 @@ TARGETS = {
                     "server/volume/spool/find.c server/volume/spool/format.c "
                     "server/volume/spool/log.c server/volume/spool/read.c "
                     "server/volume/spool/table.c"),
-    "fs_probe": Target("partition tables and file systems on the volume", 3000,
+    "fs_probe": Target("partition tables and ZFS labels on the volume", 3000,
                        4096, "server/volume/node/fs_probe.c"),
     "config": Target("config=, parameters, addresses", 10000, 2048,
                      "server/volume/config/*.c"),

@@ -306,10 +306,8 @@ check_deadline (struct sim *sim, struct node *node)
 {
   uint64_t limit = sim->deadline;
 
-  if (sim->policy == TL_POLICY_FREEZE || zil_may_wait (sim, node))
+  if (sim->policy != TL_POLICY_ERROR || sim->spools.freezes)
     return;
-  if (sim->policy == TL_POLICY_ARBITER || sim->policy == TL_POLICY_CONTINUE)
-    limit += sim->arbiter_timeout + 900 * MS;
   for (struct op *op = node->first; op; op = op->next) {
     uint64_t from = op->invoked, by = op->began + limit;
 

@@ -27,7 +27,8 @@ reload_reset (struct sim *sim)
                  .deadline = sim->deadline,
                  .spool = spool,
                  .spool_lag = sim->spools.lag,
-                 .spool_required = spool && sim->spools.required},
+                 .spool_required = spool && sim->spools.required,
+                 .spool_freezes = spool && sim->spools.freezes},
         .disk = spool,
         .place = sim->with_arbiter};
     sim->nodes[i].uses = sim->nodes[i].file;
@@ -115,6 +116,7 @@ edit (struct sim *sim, struct settings *file, bool whole)
     break;
   }
   core->spool_required = core->spool_required && core->spool;
+  core->spool_freezes = core->spool_required && sim->spools.freezes;
 }
 
 /* Reload NODE from its file. */

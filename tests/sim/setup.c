@@ -18,7 +18,7 @@ protect (struct sim *sim)
   } else {
     unsigned draw = (unsigned)rng_below (rng, 100);
 
-    if (draw < 10)
+    if (draw < 10 || draw >= 55)
       sim->policy = TL_POLICY_FREEZE;
     else if (draw < 20)
       sim->policy = TL_POLICY_CONTINUE;
@@ -71,6 +71,8 @@ configure (struct sim *sim)
   sim->auto_promote = sim->with_arbiter && rng_percent (rng, 30);
   if (sim->auto_promote)
     sim_count (sim, T_WITH_AUTO_PROMOTE);
+  sim->takeover = sim->zil.wanted && sim->auto_promote &&
+                  sim->policy == TL_POLICY_ARBITER && sim->seed % 2;
   sim->forgetful = rng_percent (rng, sim->unrest ? 25 : 6)
                        ? (unsigned)rng_between (rng, 5, 50)
                        : 0;

@@ -17,7 +17,7 @@ enum next { MOMENT, WRITTEN, FAILED, READ_PART, READ, IDLE_FAILURE };
 static void
 save_instead (struct spools *spools)
 {
-  spools->backups = spools->required = false;
+  spools->backups = spools->required = spools->freezes = false;
   for (unsigned i = 0; i < NODES; i++) {
     spools->of[i].there = false;
     spools->of[i].saves = true;
@@ -36,6 +36,7 @@ spool_reset (struct sim *sim)
   spools->wanted =
       !sim->ram_kept && sim->policy != TL_POLICY_CONTINUE &&
       rng_percent (rng, sim->machines.wanted && sim->reloads.wanted ? 90 : 35);
+  spools->freezes = false;
   memset (spools->from, 0, sizeof spools->from);
   memset (spools->to, 0, sizeof spools->to);
   for (unsigned i = 0; i < NODES; i++) {
@@ -64,6 +65,7 @@ spool_reset (struct sim *sim)
   spools->fill = rng_percent (rng, 30) ? sim->deadline : 0;
   spools->failing = rng_percent (rng, 40) ? 5 : 0;
   spools->required = rng_percent (rng, 25);
+  spools->freezes = spools->required && sim->seed / 2 % 2;
   if (spools->required) {
     sim_count (sim, T_WITH_REQUIRED);
     spools->failing = 5;

@@ -54,7 +54,8 @@ struct spools {
   struct rng rng;
   bool wanted; /* in this seed */
   uint64_t lag;
-  bool required;    /* on-spool-failure=error */
+  bool required;    /* on-spool-failure=error, or ... */
+  bool freezes;     /* ... freeze */
   uint64_t delay;   /* of a write, most */
   uint64_t fill;    /* ... and so much more for all that there is */
   unsigned failing; /* of 1,000 writes, each way to go wrong */

@@ -17,105 +17,27 @@ void
 zil_reset (struct sim *sim)
 {
   struct zil *zil = &sim->zil;
-  struct rng *rng = &zil->rng;
 
   *zil = (struct zil){.wanted = zil->wanted};
-  if (!zil->wanted)
-    return;
-  rng_seed (rng, sim->seed ^ 0x7a696c);
-  zil->content = rng_percent (rng, 85) ? TL_CONTENT_ZFS : TL_CONTENT_UNKNOWN;
-  for (int i = 0; i < NODES; i++)
-    if (sim->auto_promote && sim->policy == TL_POLICY_ARBITER &&
-        (sim->machines.files || rng_percent (rng, 50)))
-      zil->automation[i] = TL_AUTOMATION_TAKEOVER;
-    else if (sim->auto_promote || rng_percent (rng, 50))
-      zil->automation[i] =
-          rng_percent (rng, 50) ? TL_AUTOMATION_POSSIBLE : TL_AUTOMATION_POOLS;
-  zil->explicit_error = sim->policy == TL_POLICY_ERROR &&
-                        (sim->with_arbiter || rng_percent (rng, 15));
-  zil->spool_freezes = rng_percent (rng, 50);
+  rng_seed (&zil->rng, sim->seed ^ 0x7a696c);
 }
 
 void
 zil_start (struct sim *sim, struct node *node)
 {
-  struct zil *zil = &sim->zil;
-  struct chain *chain = &zil->of[node->index];
-  struct tl_hold_facts facts = {.content = zil->content,
-                                .own = zil->automation[node->index],
-                                .peer = zil->automation[!node->index],
-                                .explicit_error = zil->explicit_error,
-                                .spool_freezes = zil->spool_freezes};
+  struct chain *chain = &sim->zil.of[node->index];
 
-  if (!zil->wanted)
-    return;
-  if (facts.peer == TL_AUTOMATION_POSSIBLE && rng_percent (&zil->rng, 30))
-    facts.peer = TL_AUTOMATION_UNKNOWN; /* its report never comes */
-  tl_core_hold_facts (node->core, &facts);
   chain->spool_failed = chain->epoch = 0;
 }
 
 /* ---- What the manual promises ---- */
 
-static bool
-either_has (const struct zil *zil, enum tl_automation least)
-{
-  return zil->automation[0] >= least || zil->automation[1] >= least;
-}
-
-static bool
-has_takeover (const struct sim *sim, const struct node *node)
-{
-  return sim->zil.automation[node->index] == TL_AUTOMATION_TAKEOVER;
-}
-
-static bool
-freezes (const struct sim *sim, const struct node *node)
-{
-  return sim->zil.spool_freezes && node->uses.core.spool_required;
-}
-
-static bool
-is_covered (const struct sim *sim, const struct node *node)
-{
-  const struct zil *zil = &sim->zil;
-  const struct tl_change *uses = &node->uses.core;
-
-  if (zil->explicit_error)
-    return false;
-  if (freezes (sim, node) || either_has (zil, TL_AUTOMATION_POOLS))
-    return true;
-  return zil->content == TL_CONTENT_ZFS &&
-         (either_has (zil, TL_AUTOMATION_POSSIBLE) ||
-          uses->policy == TL_POLICY_FREEZE ||
-          (uses->spool_required && uses->spool_lag == 0));
-}
-
-bool
-zil_may_wait (const struct sim *sim, const struct node *node)
-{
-  return is_covered (sim, node) || freezes (sim, node);
-}
-
 /* May NODE's log fail now, whatever the request? */
 static bool
-is_excepted (struct sim *sim, struct node *node)
+was_typed (const struct sim *sim, const struct node *node)
 {
-  const struct tl_status *s = node_status (sim, node);
-
-  if (!is_covered (sim, node))
-    return true;
-  if (has_takeover (sim, node) || freezes (sim, node) || s->peer_known)
-    return false;
-  return s->role == TL_PRIMARY &&
-         (s->view.n_members == 1 ||
-          (s->peer_stopped && node->uses.core.policy == TL_POLICY_ERROR));
-}
-
-static bool
-was_disconnected (const struct sim *sim, const struct node *node)
-{
-  return sim->zil.of[node->index].disconnects && !has_takeover (sim, node);
+  return node->uses.core.policy == TL_POLICY_ERROR ||
+         (sim->zil.of[node->index].disconnects && !sim->takeover);
 }
 
 /* May a node that refuses a request say so? */
@@ -124,8 +46,6 @@ may_refuse (struct sim *sim, struct node *node)
 {
   const struct tl_status *s = node_status (sim, node);
 
-  if (was_disconnected (sim, node))
-    return true;
   if (node->stopping)
     return false;
   return (s->role == TL_PRIMARY && !s->suspended) ||
@@ -140,9 +60,8 @@ may_fail (struct sim *sim, struct node *node, uint64_t now)
 {
   uint64_t since = sim->zil.of[node->index].spool_failed;
 
-  return was_disconnected (sim, node) ||
-         (node->uses.core.spool_required && !freezes (sim, node) &&
-          since != 0 && now >= since + node->uses.core.deadline);
+  return node->uses.core.spool_required && !node->uses.core.spool_freezes &&
+         since != 0 && now >= since + node->uses.core.deadline;
 }
 
 /* ---- The chain ---- */
@@ -203,7 +122,7 @@ zil_after_step (struct sim *sim, struct node *node,
     else if (r->error != 0 && r->op == TL_OP_WRITE &&
              ((const struct op *)r)->client >= 0)
       break_chain (sim, node,
-                   !is_excepted (sim, node) &&
+                   !was_typed (sim, node) &&
                        !(r->error == EIO ? may_fail (sim, node, event->now)
                                          : may_refuse (sim, node)));
 
@@ -226,7 +145,6 @@ zil_node_died (struct sim *sim, struct node *node, bool ram_lost)
   if (ram_lost && rng_percent (&sim->zil.rng, 50))
     replay (sim, node, "a crash");
   else if (node_primary (sim, node) && clients_attached (sim, node) > 0 &&
-           !tl_hold_waits (tl_core_hold (node->core)))
-    break_chain (sim, node,
-                 !is_excepted (sim, node) && !was_disconnected (sim, node));
+           tl_core_hold (node->core) != TL_WAITS)
+    break_chain (sim, node, !was_typed (sim, node));
 }

@@ -22,9 +22,6 @@ struct chain {
 struct zil {
   bool wanted;
   struct rng rng;
-  enum tl_content content;
-  enum tl_automation automation[NODES];
-  bool explicit_error, spool_freezes;
   struct chain of[NODES];
 };
 
@@ -35,8 +32,5 @@ void zil_start (struct sim *sim, struct node *node);
 void zil_after_step (struct sim *sim, struct node *node,
                      const struct tl_event *event);
 void zil_node_died (struct sim *sim, struct node *node, bool ram_lost);
-
-/* Do NODE's settings let requests wait beyond the limit of G4? */
-bool zil_may_wait (const struct sim *sim, const struct node *node);
 
 #endif

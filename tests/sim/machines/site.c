@@ -19,9 +19,10 @@ machines_configure (struct sim *sim)
   all->fence = draw < 55   ? TL_FENCE_RESERVATION
                : draw < 80 ? TL_FENCE_COMMAND
                            : TL_FENCE_OFF;
-  if (all->fence != TL_FENCE_OFF)
+  sim->takeover = all->fence != TL_FENCE_OFF;
+  if (sim->takeover)
     sim->with_arbiter = sim->auto_promote = true;
-  sim->policy = sim->with_arbiter ? TL_POLICY_ARBITER : TL_POLICY_ERROR;
+  sim->policy = sim->with_arbiter ? TL_POLICY_ARBITER : TL_POLICY_FREEZE;
   sim->deadline = DEADLINE;
   sim->forceful = sim->forks = sim->reads_local = false;
   sim->forgetful = sim->network.strange = sim->network.corrupt = 0;

@@ -41,22 +41,6 @@ START_TEST (takes_over_as_primary)
 }
 END_TEST
 
-START_TEST (degrades_after_a_clean_shutdown)
-{
-  watch (primary_alone (), TL_POOL_HERE);
-  t.node.suspended = true;
-  t.node.policy = TL_POLICY_ERROR;
-  because (WAIT, SUSPENDED);
-  t.node.peer_stopped = true;
-  because (DEGRADE, PEER_STOPPED);
-  t.node.connected = true;
-  next_is (WAIT);
-  t.node.connected = false;
-  t.node.policy = TL_POLICY_FREEZE;
-  next_is (WAIT);
-}
-END_TEST
-
 START_TEST (restores_only_without_loss)
 {
   bool *const conditions[] = {&t.node.restored_lossless, &t.node.connected,
@@ -248,9 +232,7 @@ START_TEST (commands_by_hand)
   f.has_pool = TL_NO;
   ck_assert_uint_eq (refused_commands (&f), 0);
   f.has_pool = TL_UNKNOWN;
-  f.stopping = true;
-  ck_assert_uint_eq (refused_commands (&f), 0x7);
-  f.stopping = false;
+  ck_assert_uint_eq (refused_commands (&f), 0xf);
   f.node.suspended = true;
   ck_assert_uint_eq (refused_commands (&f), 0x7);
   f.has_clients = f.node.suspended = false;
@@ -293,6 +275,6 @@ START_TEST (words)
 END_TEST
 
 UNIT_MAIN ("takeover_watch", commands_by_hand, takes_over_as_primary,
-           degrades_after_a_clean_shutdown, restores_only_without_loss,
-           fenced_resets, lost_disks_reset, lost_disks_need_a_peer,
-           only_copy_stays, log_waits_for_a_takeover, advice, words)
+           restores_only_without_loss, fenced_resets, lost_disks_reset,
+           lost_disks_need_a_peer, only_copy_stays, log_waits_for_a_takeover,
+           advice, words)

@@ -463,11 +463,12 @@ cluster_start (struct cluster *c, unsigned i)
   config.sum_opaque = n;
   config.reads_local = c->extra.reads_local;
   config.auto_promote = c->extra.auto_promote;
-  config.seals = c->extra.seals;
+  config.takeover = c->extra.takeover;
   config.resync_rate = c->extra.resync_rate;
   config.spool = c->extra.spool;
   config.spool_lag = c->extra.spool_lag;
   config.spool_required = c->extra.spool_required;
+  config.spool_freezes = c->extra.spool_freezes;
   config.checkpoint = n->checkpoint;
   if (c->keep) {
     config.kept = &n->kept;

@@ -67,8 +67,8 @@ struct cluster {
   uint64_t now, random;
   bool arbiter;
   enum tl_policy policy;
-  struct tl_core_config extra; /* reads_local, auto_promote, resync_rate,
-                                * spool, spool_lag, spool_required, deadline */
+  struct tl_core_config extra; /* reads_local, auto_promote, takeover, deadline,
+                                * resync_rate, and those of the spool */
   bool keep;            /* the RAM outlives the process, as with store= */
   bool saves;           /* cluster_stop writes a saved copy */
   bool link;            /* dials succeed, frames travel */

@@ -50,16 +50,10 @@ read_arbiter (unsigned i)
 static inline void
 pass_seconds (unsigned seconds)
 {
-  const struct tl_hold_facts facts = {.own = TL_AUTOMATION_TAKEOVER};
-
   for (unsigned turn = 0; turn < 4 * seconds; turn++) {
-    for (unsigned i = 0; i < 2; i++) {
-      if (c.nodes[i].core == NULL)
-        continue;
-      tl_core_hold_facts (c.nodes[i].core, &facts);
-      if (tl_core_wants_read (c.nodes[i].core))
+    for (unsigned i = 0; i < 2; i++)
+      if (c.nodes[i].core != NULL && tl_core_wants_read (c.nodes[i].core))
         read_arbiter (i);
-    }
     cluster_pass (&c, 250000);
   }
 }
@@ -70,7 +64,7 @@ static inline void
 begin_pair (enum memory memory)
 {
   cluster_init (&c, TL_POLICY_ARBITER);
-  c.extra.auto_promote = true;
+  c.extra.auto_promote = c.extra.takeover = true;
   c.keep = memory == RAM_KEPT;
   c.extra.spool = memory == RAM_SPOOLED;
   c.extra.spool_lag = NEVER_BEHIND;

@@ -462,9 +462,6 @@ START_TEST (stranger_asks_for_the_role)
   cluster_pair (&c, TL_POLICY_ERROR);
   cluster_crash (&c, 1);
   cluster_pass (&c, 2 * DEADLINE);
-  ck_assert_int_eq (
-      cluster_command (&c, 0, TL_CMD_DEGRADE, TL_FENCED | TL_IF_STOPPED),
-      TL_REFUSED);
   ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEGRADE, TL_FENCED),
                     TL_DONE);
   ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEMOTE, 0), TL_DONE);

@@ -42,7 +42,7 @@ is_refused (void)
 START_TEST (sealed_volume_refuses_writes)
 {
   cluster_init (&c, TL_POLICY_ARBITER);
-  c.extra.seals = true;
+  c.extra.takeover = true;
   cluster_create (&c);
   ck_assert (writes (0, 'x') && !status_of (0)->sealed);
   c.arbiter_hold = true;
@@ -66,7 +66,7 @@ END_TEST
 START_TEST (failed_mark_seals_nothing)
 {
   cluster_init (&c, TL_POLICY_ARBITER);
-  c.extra.seals = true;
+  c.extra.takeover = true;
   cluster_create (&c);
   c.fail_stores = 1;
   ck_assert_int_eq (drain (0), TL_FAILED);

@@ -1,4 +1,4 @@
-foreach name : ['busy', 'fs_warning', 'history', 'latency']
+foreach name : ['busy', 'fs_probe', 'history', 'latency']
   unit_programs += {'node-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, node_dep])}
 endforeach

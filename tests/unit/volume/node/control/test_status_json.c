@@ -345,7 +345,7 @@ START_TEST (volume_is_read_back)
   ck_assert (is.deadline == 0.5 && is.arbiter_timeout == 2 && is.sealed);
   ck_assert (is.promotion.loss == TL_LOSS_POSSIBLE && is.promotion.resumed);
   ck_assert (is.spool == status.spool && is.peer_spool == status.spool);
-  ck_assert (is.spool_path && is.spool_ram_only && is.log_fails_on_purpose);
+  ck_assert (is.spool_path && is.spool_ram_only);
   ck_assert (is.plain_device == 6 && is.knows_ublk && is.ublk_holds);
   ck_assert (is.knows_user_copy);
   ck_assert (is.arbiter.shared == TL_NO && is.arbiter.comparing);
@@ -380,7 +380,7 @@ START_TEST (takeover_is_read_back)
   more.machine = more.peer_report.machine = report;
   more.peer_report.parameters = json_object ();
   more.machine_age = 1000000;
-  more.hold = TL_WAITS_TAKEOVER;
+  more.hold = TL_WAITS;
   more.ublk = "serving";
   is = takeover_status_of (node = answer ());
   ck_assert (is.volume.log_waits && is.volume.ublk_serves);
