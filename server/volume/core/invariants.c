@@ -90,9 +90,10 @@ check_agreement (const struct tl_core *c, const char **broken)
           "V2: the peer agrees a view only in a session, without an arbiter");
   expect (broken,
           !proposes || kind == KIND_CREATE || c->agree.forced ||
-              (c->agree.succeeds && tl_view_marked (&c->agree.view)) ||
+              (c->agree.succeeds &&
+               (tl_view_marked (&c->agree.view) || !c->config.arbiter)) ||
               is_member (c) || restored_member (c),
-          "V2: only a member proposes a view, unless forced or marked");
+          "V2: only a member proposes a view, except by force, W4 or W13");
   expect (broken,
           stage != STAGE_ASK || !proposes || c->agree.forced ||
               tl_view_equal (&c->record.proposal, &c->agree.view),
