@@ -54,6 +54,7 @@ fuzz_one (struct tl_reader *in)
   HOLDS (again && strlen (again) <= TL_REPORT_MAX);
   free (again);
   json_decref (report.parameters);
+  json_decref (report.usage);
   json_decref (report.machine);
 }
 
@@ -77,6 +78,9 @@ void
 fuzz_seeds (void)
 {
   seed_text ("{\"parameters\":{},\"machine\":null,\"age\":0}");
+  seed_end ();
+  seed_text ("{\"parameters\":{},\"machine\":null,\"age\":0,"
+             "\"usage\":{\"clients\":true,\"pools\":[\"tank\"]}}");
   seed_end ();
   seed ("\"\\n\\u00e4\",", "", 1, "250000");
   seed ("", "", 0, "-1");

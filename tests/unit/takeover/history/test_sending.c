@@ -125,7 +125,7 @@ START_TEST (text_stays_text)
 {
   const struct tl_node_config config = {.volume = "slog0", .node = "b"};
   json_t *node = merged (
-      json_object (), "'name':'slog0','node':'b','role':'Primary',"
+      json_object (), "'name':'slog0','node':'b','role':'Primary','clients':1,"
                       "'peer-role':'Unknown','connection-state':'Connecting',"
                       "'peer-node':'x\\r\\n.\\nTo: y'");
   struct alert alert = {&config, a.own = json_array (), node};
@@ -139,7 +139,7 @@ START_TEST (text_stays_text)
   ck_assert (strstr (body, "x?Bcc: y") && strstr (body, "x??.?To: y"));
   ck_assert (strstr (body, "lost?\n  Unknown"));
   ck_assert_str_eq (alert_subject (&alert, subject),
-                    "twinlog slog0 on b: slog0: served by b, WITHOUT A "
+                    "twinlog slog0 on b: slog0: primary b, WITHOUT A "
                     "STANDBY; took over the pools (and other events)");
   json_decref (node);
 }

@@ -262,9 +262,73 @@ START_TEST (arbiter_before_power)
   because (WAIT, NOT_PRIMARY);
   t.node = primary_alone ();
   does (POWER_OFF);
-  does (ATTACH);
-  does (READ_LOG);
+  reaches_the_pool ();
   next_is (IMPORT_FORCED);
+}
+END_TEST
+
+/* F10: this node is promoted while its peer is connected. */
+static void
+promoted_beside_the_peer (enum tl_power power, enum tl_fact on_peer)
+{
+  failover (power, secondary_of_two ());
+  t.node.peer_role = TL_SECONDARY;
+  t.node.may_promote = true;
+  pools[0].on_peer = on_peer;
+  last = tl_takeover_next (&t);
+  ck_assert (ends (DONE) && t.progress.promoted);
+  t.node = primary_of_two;
+  reaches_the_pool ();
+}
+
+START_TEST (peers_node_replaces_the_fence)
+{
+  promoted_beside_the_peer (TL_POWER_UNTOLD, TL_NO);
+  next_is (IMPORT_FORCED);
+  ck_assert_ptr_null (tl_takeover_check (&t, last));
+  pools[0].on_peer = TL_UNKNOWN;
+  does (AWAIT_REPORT);
+  because (SKIP, NOT_EXPORTED);
+
+  /* The promotion has ended the session for a moment. */
+  promoted_beside_the_peer (TL_POWER_UNTOLD, TL_UNKNOWN);
+  t.node = primary_alone ();
+  next_is (AWAIT_REPORT);
+
+  begin (TL_GOAL_TAKE, TL_FENCE_OFF, primary_of_two);
+  pools[0].on_peer = TL_NO;
+  reaches_the_pool ();
+  because (SKIP, NOT_EXPORTED);
+}
+END_TEST
+
+START_TEST (peers_pool_outweighs_fenced)
+{
+  for (unsigned fenced = 0; fenced < 2; fenced++) {
+    promoted_beside_the_peer (fenced ? TL_POWER_OFF : TL_POWER_UNTOLD, TL_YES);
+    does (AWAIT_REPORT);
+    because (SKIP, PEER_HAS_POOL);
+    pools[0].label = TL_LABEL_EXPORTED;
+    because (SKIP, PEER_HAS_POOL);
+  }
+}
+END_TEST
+
+/* The pool has outlived the node, and with it the device of its log. */
+START_TEST (pool_with_a_dead_log)
+{
+  for (unsigned device = 0; device < 2; device++) {
+    failover (TL_POWER_UNTOLD, primary_of_two);
+    pools[0].place = TL_POOL_HERE;
+    t.host.device = device;
+    does (ATTACH);
+    t.host.device = true;
+    does (READ_LOG);
+    if (device)
+      next_is (MOUNT);
+    else
+      because (SKIP, LOG_DEAD);
+  }
 }
 END_TEST
 
@@ -376,10 +440,12 @@ START_TEST (leave_does_not_insist)
 }
 END_TEST
 
-UNIT_MAIN ("takeover", confirm_then_power_then_import,
-           failed_fence_ends_the_attempt, powers_off_once_in_a_view,
-           idle_peer_stays_on, handover_waits_for_the_peers_import,
-           claim_is_no_fence, spares_the_copy_of_another_volume, label_decides,
+UNIT_MAIN ("takeover", peers_node_replaces_the_fence,
+           peers_pool_outweighs_fenced, pool_with_a_dead_log,
+           confirm_then_power_then_import, failed_fence_ends_the_attempt,
+           powers_off_once_in_a_view, idle_peer_stays_on,
+           handover_waits_for_the_peers_import, claim_is_no_fence,
+           spares_the_copy_of_another_volume, label_decides,
            claim_ends_with_the_peers_turn, one_pool_fails, primary_that_lives,
            primary_returns_in_the_grace, arbiter_before_power,
            power_before_promotion_without_arbiter, served_already, dry_runs,

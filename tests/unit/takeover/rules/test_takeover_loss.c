@@ -133,6 +133,8 @@ START_TEST (needs_consent)
   begin_lost (TL_GOAL_TAKE, TL_FENCE_RESERVATION);
   because (REFUSE, NOT_PRIMARY);
   begin_lost (TL_GOAL_FOLLOW, TL_FENCE_OFF);
+  t.task.accepts_loss = false;
+  t.peer.report.accepts_loss = true;
   because (REFUSE, NOT_PRIMARY);
 }
 END_TEST
@@ -279,9 +281,47 @@ START_TEST (peer_keeps_its_power)
 }
 END_TEST
 
-UNIT_MAIN ("takeover_loss", whole_recovery, never_serves_with_a_missing_log,
-           no_attach_beside_an_import, m_only_for_pools_of_the_mark,
-           import_fails_or_is_pretended, needs_consent, watcher_takes_its_turn,
+/* W14: without takeover=, a label replaces -m. */
+START_TEST (plain_pair_labels_a_blank_log)
+{
+  begin_lost (TL_GOAL_FAILOVER, TL_FENCE_OFF);
+  t.task.named = true;
+  pools[0].on_peer = TL_NO;
+  does (SCAN);
+  does (ACCEPT_LOSS);
+  is_promoted (); /* with an arbiter, the view has the mark */
+  reaches_the_pool ();
+  because (IMPORT_FORCED, NONE);
+  ck_assert (tl_takeover_labels_log (&t, &pools[0]));
+  pools[0].log.txg = 4;
+  ck_assert (!tl_takeover_labels_log (&t, &pools[0]));
+  pools[0].log.txg = 0;
+  t.task.accepts_loss = false;
+  ck_assert (!tl_takeover_labels_log (&t, &pools[0]));
+  t.task.accepts_loss = true;
+  t.fence = TL_FENCE_COMMAND;
+  ck_assert (!tl_takeover_labels_log (&t, &pools[0]));
+}
+END_TEST
+
+START_TEST (plain_pair_asks_the_peers_node)
+{
+  begin_lost (TL_GOAL_FAILOVER, TL_FENCE_OFF);
+  because (WAIT, PEER_UNREPORTED);
+  pools[0].on_peer = TL_YES;
+  because (REFUSE, POOL_LIVES);
+  t.n_pools = 0;
+  because (REFUSE, POOLS_UNKNOWN);
+  t.node.may_promote_restored = true; /* the spool has the labels */
+  next_is (ACCEPT_LOSS);
+}
+END_TEST
+
+UNIT_MAIN ("takeover_loss", plain_pair_labels_a_blank_log,
+           plain_pair_asks_the_peers_node, whole_recovery,
+           never_serves_with_a_missing_log, no_attach_beside_an_import,
+           m_only_for_pools_of_the_mark, import_fails_or_is_pretended,
+           needs_consent, watcher_takes_its_turn,
            absent_peer_may_have_the_writes, imported_pool_has_the_writes,
            needs_the_pools, peer_has_more, unread_spool_is_no_loss,
            peer_keeps_its_power)

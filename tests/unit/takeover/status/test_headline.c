@@ -34,6 +34,10 @@
   "'seconds':120" more "}}"
 #define FINDING(list, reason, text)                                            \
   "'takeover-" list "':[{'reason':'" reason "','text':'" text "'}]"
+#define PLAIN                                                                  \
+  "'takeover':'off','machine':null,'service':null,'peer-machine':null,"        \
+  "'peer-service':null,'policy':'freeze','clients':1"
+#define PLAIN_SECONDARY PLAIN ",'role':'Secondary'"
 #define ACCEPT                                                                 \
   "VMs, then run on either machine: twinlog failover v --accept-loss"
 
@@ -79,7 +83,7 @@ static const struct {
     {CUT, "'suspended':true,'arbiter-answers':false", "not-served",
      "tank: NOT SERVED by a", "restart neither machine"},
     {CUT, "'suspended':true", "not-served", "tank: NOT SERVED by a",
-     "Degrading by hand"},
+     "switch it off, and on a, run: twinlog degrade v --fenced"},
     {LACKS ("not-served", "pool", ""),
      "'machine':{'maintenance':{'seconds':1800}}", "not-served",
      "tank: NOT SERVED by a since 11:57, in MAINTENANCE until 12:30",
@@ -97,8 +101,34 @@ static const struct {
     {"'takeover':'off','machine':{'seconds-old':60,'next':'wait'}",
      "'service':{'pools':null}", "unknown", "tank: UNKNOWN whether a serves",
      "on a: systemctl start twinlog-pools@v"},
-    {"'takeover':'off','machine':null,'service':null", "", "served",
-     "v: served by a", ""},
+
+    /* Without an agent, nobody has looked at a pool. */
+    {PLAIN, "", "unknown", "v: primary a, 2 copies", ""},
+    {PLAIN, "'clients':0", "unknown", "v: primary a, NOT ATTACHED",
+     "=if it is the log of a pool, on a, run: twinlog failover v"},
+    {PLAIN, CUT ",'clients':0", "unknown", "v: primary a, NOT ATTACHED",
+     "machine off, and on a, run: twinlog failover v --fenced"},
+    {PLAIN, CUT, "unknown", "v: primary a, WITHOUT A STANDBY since 11:50",
+     "start the node on b"},
+    {PLAIN_SECONDARY, "'peer-role':'Primary'", "unknown",
+     "v: primary b, 2 copies", ""},
+    {PLAIN_SECONDARY, "'peer-role':'Primary','peer-usage':{'clients':false}",
+     "unknown", "v: primary b, NOT ATTACHED", "on b, run: twinlog failover v"},
+    {PLAIN_SECONDARY, CUT ",'may-promote-fenced':true", "unknown",
+     "v: NOT SERVED by a, and no contact with b since 11:50",
+     "switch it off, and on a, run: twinlog failover v --fenced"},
+    {PLAIN_SECONDARY, CUT ",'may-promote-fenced':true,'policy':'continue'",
+     "unknown", "v: NOT SERVED by a, and no contact with b since 11:50",
+     "ADVICE"},
+    {PLAIN_SECONDARY, "'may-promote':true", "not-served",
+     "v: NOT SERVED by a or b", "=on a, run: twinlog failover v"},
+    {PLAIN_SECONDARY, "'disk-state':'Empty'", "not-served",
+     "v: NOT SERVED by a or b", "=on b, run: twinlog failover v"},
+    {PLAIN_SECONDARY, "'peer-disk-state':'Empty','may-accept-loss':true",
+     "not-served", "v: NOT SERVED by a or b",
+     "=on a, run: twinlog failover v --accept-loss"},
+    {PLAIN_SECONDARY, "'peer-disk-state':'Empty'", "not-served",
+     "v: NOT SERVED by a or b", "=on a, ADVICE"},
 
     /* No loss is accepted while the writes may exist. */
     {BLANK, "'may-accept-loss':true", "not-served",

@@ -198,7 +198,8 @@ START_TEST (resumes_soon)
       {"arbiter", "Secondary", true, false, false},
       {"error", "Unknown", true, true, true},
       {"error", "Unknown", true, false, false},
-      {"freeze", "Unknown", true, true, false},
+      {"freeze", "Unknown", true, true, true},
+      {"freeze", "Unknown", true, false, false},
   };
 
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

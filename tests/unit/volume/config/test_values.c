@@ -20,7 +20,7 @@ START_TEST (test_defaults)
   ck_assert_ptr_null (p.config.arbiter);
   ck_assert (p.config.lock);
   ck_assert_int_eq (p.flush, TL_FLUSH_AUTO);
-  ck_assert_int_eq (p.config.policy, TL_POLICY_ERROR);
+  ck_assert_int_eq (p.config.policy, TL_POLICY_FREEZE);
   ck_assert_uint_eq (p.config.deadline, 5000000);
   ck_assert_int_eq (p.config.compress, TL_COMPRESS_AUTO);
   ck_assert (!p.config.mptcp);
@@ -37,6 +37,32 @@ START_TEST (test_arbiter_makes_the_policy)
   ck_assert_int_eq (check (), 0);
   ck_assert_int_eq (p.config.policy, TL_POLICY_ARBITER);
   ck_assert_str_eq (p.config.arbiter, "/usr/bin/arbiter /x");
+}
+END_TEST
+
+/* One parameter beside spool=, and the settings that result. */
+static const struct {
+  const char *key, *value;
+  uint64_t lag;
+  bool required, freezes;
+} spools[] = {
+    {"lock", "on", 0, true, true},
+    {"spool-lag", "2", 2000000, false, false},
+    {"on-spool-failure", "error", 0, true, false},
+    {"on-spool-failure", "continue", 0, false, false},
+    {"takeover", "on", 1000000, false, false},
+};
+
+START_TEST (test_spool_defaults)
+{
+  set_required ();
+  ck_assert_int_eq (set ("arbiter", "/usr/bin/arbiter /x"), 0);
+  ck_assert_int_eq (set ("spool", "/x"), 0);
+  ck_assert_int_eq (set (spools[_i].key, spools[_i].value), 0);
+  ck_assert_msg (check () == 0, "%s", error);
+  ck_assert_uint_eq (p.config.spool_lag, spools[_i].lag);
+  ck_assert_int_eq (p.config.spool_required, spools[_i].required);
+  ck_assert_int_eq (p.config.spool_freezes, spools[_i].freezes);
 }
 END_TEST
 
@@ -331,6 +357,7 @@ main (void)
   tcase_add_checked_fixture (tcase, setup, teardown);
   tcase_add_test (tcase, test_defaults);
   tcase_add_test (tcase, test_arbiter_makes_the_policy);
+  tcase_add_loop_test (tcase, test_spool_defaults, 0, UNIT_COUNT (spools));
   tcase_add_loop_test (tcase, test_size, 0, UNIT_COUNT (sizes));
   tcase_add_loop_test (tcase, test_deadline, 0, UNIT_COUNT (deadlines));
   tcase_add_test (tcase, test_words);

@@ -60,11 +60,13 @@ pass_seconds (unsigned seconds)
 
 enum memory { RAM_ONLY, RAM_KEPT, RAM_SPOOLED };
 
+/* Without TAKEOVER, as after a restart without it, no volume is sealed. */
 static inline void
-begin_pair (enum memory memory)
+begin_pair_with (enum memory memory, bool takeover)
 {
   cluster_init (&c, TL_POLICY_ARBITER);
-  c.extra.auto_promote = c.extra.takeover = true;
+  c.extra.auto_promote = true;
+  c.extra.takeover = takeover;
   c.keep = memory == RAM_KEPT;
   c.extra.spool = memory == RAM_SPOOLED;
   c.extra.spool_lag = NEVER_BEHIND;
@@ -73,15 +75,27 @@ begin_pair (enum memory memory)
   ck_assert (writes (0, 'x'));
 }
 
-/* The cable is cut, node a has taken a write alone, and is drained. */
 static inline void
-begin_drained_alone (void)
+begin_pair (enum memory memory)
 {
-  begin_pair (RAM_ONLY);
+  begin_pair_with (memory, true);
+}
+
+/* The cable is cut, and node a takes a write alone, and is drained. */
+static inline void
+drain_alone (void)
+{
   cluster_cut (&c, false);
   pass_seconds (3);
   ck_assert (writes (0, 'y'));
   ck_assert_int_eq (drain (0), TL_DONE);
+}
+
+static inline void
+begin_drained_alone (void)
+{
+  begin_pair (RAM_ONLY);
+  drain_alone ();
 }
 
 #endif

@@ -48,6 +48,14 @@ spool_of_a_fails (void)
   c.fail_spools = 0;
 }
 
+/* Node I tells its peer that it stops; cluster_stop alone loses that frame. */
+static inline void
+says_goodbye (unsigned i)
+{
+  cluster_step (&c, i, &(struct tl_event){.type = TL_EV_STOP});
+  cluster_run (&c);
+}
+
 /* Both machines fail at once: neither notices that the other one did. */
 static inline void
 crash_both (void)

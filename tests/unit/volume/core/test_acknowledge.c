@@ -61,41 +61,30 @@ START_TEST (error_policy_fails_after_the_deadline)
 }
 END_TEST
 
-/* A later part of a request has the time that the parts before it left: with an
- * arbiter the first one may have waited for the deadline and longer.
+/* With on-partner-loss=error, a later part of a request has the time that the
+ * parts before it left.
  */
 START_TEST (part_has_the_time_of_the_whole)
 {
-  uint64_t began;
-
-  cluster_pair (&c, TL_POLICY_ARBITER);
-  began = c.now;
+  cluster_pair (&c, TL_POLICY_ERROR);
   cluster_cut (&c, false);
-  cluster_write (&c, 0, &r, 0, TL_BLOCK, 'x');
-  c.arbiter_up = false;
-  cluster_pass (&c, DEADLINE + 50000);
-  ck_assert (!r.done);
-  c.arbiter_up = true;
-  cluster_pass (&c, 300000);
-  ck_assert (r.done && r.core.error == 0);
-  cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, began);
-  ck_assert (r.done && r.core.error == 0);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEGRADE, TL_FENCED),
+                    TL_DONE);
   /* Alone it takes no time, however late it is. */
   cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, 1);
   ck_assert (r.done && r.core.error == 0);
   c.link = true;
   cluster_pass (&c, 3 * DEADLINE);
   ck_assert_uint_eq (status_of (0)->copies, 2);
-  cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, c.now - DEADLINE);
+  cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, c.now - DEADLINE / 2);
   cluster_run (&c);
   ck_assert (r.done && r.core.error == 0);
-  cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, c.now - 3 * DEADLINE);
+  cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, c.now - DEADLINE);
   ck_assert (r.done && r.core.error == EIO);
   /* One that waits does so for what is left. */
   cluster_cut (&c, false);
-  c.arbiter_up = false;
-  cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, c.now - DEADLINE);
-  cluster_pass (&c, DEADLINE - 150000);
+  cluster_part (&c, 0, &r, TL_BLOCK, TL_BLOCK, c.now - DEADLINE / 2);
+  cluster_pass (&c, DEADLINE / 2 - 50000);
   ck_assert (!r.done);
   cluster_pass (&c, 100000);
   ck_assert (r.done && r.core.error == EIO);

@@ -122,6 +122,44 @@ START_TEST (takeover_advises_no_promotion)
 }
 END_TEST
 
-UNIT_MAIN ("hold", takeover_advises_no_promotion, only_error_has_a_time_limit,
-           disconnect_fails_only_without_takeover, late_spool_fails_nothing,
-           failed_spool_needs_the_peer, freeze_beside_an_explicit_error)
+/* V2.  With store=, the peer returns with a copy that it must not serve. */
+START_TEST (stopped_peer_is_not_awaited)
+{
+  for (enum tl_policy policy = 0; policy <= TL_POLICY_CONTINUE; policy++) {
+    cluster_init (&c, policy);
+    c.keep = true;
+    cluster_create (&c);
+    says_goodbye (1);
+    cluster_kill (&c, 1);
+    ck_assert (writes (0, 'y'));
+    ck_assert_uint_eq (status_of (0)->view.n_members, 1);
+    cluster_crash (&c, 0);
+    cluster_start (&c, 1);
+    ck_assert_int_ne (cluster_command (&c, 1, TL_CMD_PROMOTE, TL_FENCED),
+                      TL_DONE);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+START_TEST (peer_that_has_returned_is_awaited)
+{
+  cluster_pair (&c, TL_POLICY_FREEZE);
+  says_goodbye (1);
+  cluster_crash (&c, 1);
+  ck_assert (writes (0, 'y'));
+  cluster_start (&c, 1);
+  goes_on_with (0, 'y');
+  cluster_cut (&c, false);
+  ck_assert (!writes (0, 'z'));
+  cluster_pass (&c, 5 * DEADLINE);
+  ck_assert (!r.done);
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("hold", stopped_peer_is_not_awaited,
+           peer_that_has_returned_is_awaited, takeover_advises_no_promotion,
+           only_error_has_a_time_limit, disconnect_fails_only_without_takeover,
+           late_spool_fails_nothing, failed_spool_needs_the_peer,
+           freeze_beside_an_explicit_error)

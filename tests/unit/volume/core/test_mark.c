@@ -7,7 +7,7 @@ static struct unit_request held;
 
 START_TEST (write_withdraws_the_mark_first)
 {
-  begin_pair (RAM_ONLY);
+  begin_pair_with (RAM_ONLY, false);
   ck_assert_int_eq (drain (1), TL_REFUSED);
   ck_assert_int_eq (drain (0), TL_DONE);
   ck_assert (status_of (0)->drained && status_of (1)->drained);
@@ -118,7 +118,8 @@ START_TEST (needs_an_arbiter)
   ck_assert_int_eq (drain (0), TL_REFUSED);
   cluster_free (&c);
 
-  begin_drained_alone ();
+  begin_pair_with (RAM_ONLY, false);
+  drain_alone ();
   c.arbiter_up = false;
   pass_seconds (3);
   ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), TL_FAILED);
@@ -134,7 +135,7 @@ END_TEST
 
 START_TEST (mark_in_doubt_holds_writes)
 {
-  begin_pair (RAM_ONLY);
+  begin_pair_with (RAM_ONLY, false);
   c.arbiter_mute = true;
   ck_assert_int_eq (drain (0), -1);
   pass_seconds (10);
@@ -196,7 +197,7 @@ END_TEST
 
 START_TEST (no_mark_beside_a_change_of_arbiter)
 {
-  begin_pair (RAM_ONLY);
+  begin_pair_with (RAM_ONLY, false);
   c.nodes[0].change =
       (struct tl_change){.other_arbiter = true, .deadline = DEADLINE};
   ck_assert_int_eq (drain (0), TL_DONE);

@@ -242,7 +242,36 @@ START_TEST (spool_follows_afterwards)
 }
 END_TEST
 
-UNIT_MAIN ("saved", every_order, needs_no_copy, only_the_secondary_stops,
-           superseded, used_once, kept_ram_first, stopped_while_resuming,
-           stopped_during_a_handover, stopped_while_the_arbiter_is_asked,
-           spool_follows_afterwards)
+/* Without an arbiter: who stops first, whether the other node hears of it, and
+ * who starts first.
+ */
+START_TEST (plain_pair_in_every_order)
+{
+  for (unsigned n = 0; n < 8; n++) {
+    unsigned first = n & 1, starts = n >> 1 & 1, primary;
+    char text = 'x';
+
+    cluster_pair (&c, TL_POLICY_FREEZE);
+    c.saves = true;
+    ck_assert (writes (0, text));
+    if (n & 4)
+      says_goodbye (first);
+    stop (first);
+    if (n & 4 && first == 1)
+      ck_assert (writes (0, text = 'y'));
+    stop (!first);
+    cluster_start (&c, starts);
+    pass_seconds (4);
+    cluster_start (&c, !starts);
+    pass_seconds (4);
+    primary = status_of (1)->role == TL_PRIMARY;
+    returns_with (primary, text);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("saved", plain_pair_in_every_order, every_order, needs_no_copy,
+           only_the_secondary_stops, superseded, used_once, kept_ram_first,
+           stopped_while_resuming, stopped_during_a_handover,
+           stopped_while_the_arbiter_is_asked, spool_follows_afterwards)

@@ -218,7 +218,7 @@ START_TEST (required_spool_fails)
   for (unsigned i = 0; i < 4; i++) {
     unsigned bad = i % 2;
 
-    requiring_pair (TL_POLICY_FREEZE);
+    requiring_pair (TL_POLICY_ERROR);
     *(i < 2 ? &c.fail_spools : &c.hold_spools) = 1u << bad;
     ck_assert (!writes (0, 'y'));
     cluster_pass (&c, DEADLINE / 2);

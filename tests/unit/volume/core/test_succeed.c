@@ -97,11 +97,18 @@ START_TEST (outage_of_the_arbiter_is_no_lapse)
 }
 END_TEST
 
+static void
+undrain_and_write (void)
+{
+  ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), TL_DONE);
+  ck_assert (writes (0, 'z'));
+}
+
 START_TEST (no_successor_without_the_mark)
 {
   begin_drained_alone ();
   pass_seconds (3);
-  ck_assert (writes (0, 'z'));
+  undrain_and_write ();
   cluster_crash (&c, 0);
   pass_seconds (60);
   ck_assert (!is_primary (1) && !status_of (1)->drained);
@@ -115,7 +122,7 @@ START_TEST (record_of_another_volume_or_time)
 
   begin_drained_alone ();
   marked = c.arbiter_view;
-  ck_assert (writes (0, 'z'));
+  undrain_and_write ();
   crash_both ();
   c.arbiter_view = marked;
   cluster_start (&c, 0);
@@ -167,7 +174,7 @@ END_TEST
 START_TEST (history_begins_at_the_record)
 {
   begin_drained_alone ();
-  ck_assert (writes (0, 'z'));
+  undrain_and_write ();
   ck_assert_int_eq (drain (0), TL_DONE);
   cluster_crash (&c, 0);
   c.nodes[0].has_record = false;
@@ -216,7 +223,7 @@ START_TEST (force_invents_no_mark)
   ck_assert_int_eq (drain (0), TL_DONE);
   cluster_crash (&c, 1);
   pass_seconds (1);
-  ck_assert (writes (0, 'z'));
+  undrain_and_write ();
   cluster_crash (&c, 0);
   cluster_start (&c, 1);
   ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_FORCE, 0), TL_DONE);
@@ -357,9 +364,104 @@ START_TEST (view_was_stored_by_an_earlier_release)
 }
 END_TEST
 
-UNIT_MAIN ("succeed", only_member_asks_under_a_mark, node_of_another_pair,
-           view_was_stored_by_an_earlier_release, loss_of_a_member,
-           loss_of_a_checkpoint, live_primary_keeps_its_role,
+/* ---- Without an arbiter ---- */
+
+static void
+begin_plain_crash (void)
+{
+  cluster_pair (&c, TL_POLICY_FREEZE);
+  ck_assert (writes (0, 'x'));
+  crash_both ();
+}
+
+START_TEST (plain_loss_needs_the_peer_or_fenced)
+{
+  for (unsigned fenced = 0; fenced < 2; fenced++) {
+    begin_plain_crash ();
+    cluster_start (&c, 1);
+    pass_seconds (3);
+    refuses (1, TL_ACCEPT_LOSS, "--fenced");
+    if (!fenced) {
+      cluster_start (&c, 0);
+      pass_seconds (3);
+    }
+    refuses (1, TL_FENCED, "cannot be promoted");
+    ck_assert_int_eq (
+        give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS | (fenced ? TL_FENCED : 0), 0),
+        TL_DONE);
+    expect_promotion (1, "possible", false);
+    ck_assert (!tl_view_marked (&status_of (1)->view));
+    if (fenced)
+      cluster_start (&c, 0);
+    goes_on_with (1, 0);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+/* The peer was alone in a later view, and returns without its RAM. */
+START_TEST (plain_loss_in_an_old_view)
+{
+  cluster_pair (&c, TL_POLICY_FREEZE);
+  cluster_crash (&c, 1);
+  ck_assert_int_eq (give (0, TL_CMD_DEGRADE, TL_FENCED, 0), TL_DONE);
+  cluster_crash (&c, 0);
+  cluster_start (&c, 1);
+  ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS | TL_FENCED, 0),
+                    TL_DONE);
+  ck_assert (writes (1, 'y'));
+  cluster_start (&c, 0);
+  goes_on_with (1, 'y');
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (plain_loss_spares_the_peers_copy)
+{
+  cluster_pair (&c, TL_POLICY_FREEZE);
+  ck_assert (writes (0, 'x'));
+  cluster_crash (&c, 0);
+  cluster_start (&c, 0);
+  pass_seconds (3);
+  refuses (0, TL_ACCEPT_LOSS, "has the data");
+  cluster_free (&c);
+}
+END_TEST
+
+/* The second command comes after so many frames of the first. */
+START_TEST (plain_loss_on_both_nodes)
+{
+  for (unsigned n = 0; n < 8; n++) {
+    unsigned first = n & 1;
+
+    begin_plain_crash ();
+    start_both ();
+    pass_seconds (3);
+    c.hold_frames = true;
+    give (first, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0);
+    for (unsigned frames = n / 2; frames > 0; frames--)
+      if (c.pipes[0].n > 0 || c.pipes[1].n > 0) {
+        cluster_frame (&c, c.pipes[0].n == 0);
+        cluster_run (&c);
+      }
+    give (!first, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0);
+    c.hold_frames = false;
+    cluster_run (&c);
+    ck_assert (!is_primary (0) || !is_primary (1));
+    pass_seconds (3);
+    if (!is_primary (0) && !is_primary (1))
+      give (first, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0);
+    goes_on_with (is_primary (1), 0);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("succeed", plain_loss_needs_the_peer_or_fenced,
+           plain_loss_in_an_old_view, plain_loss_spares_the_peers_copy,
+           plain_loss_on_both_nodes, only_member_asks_under_a_mark,
+           node_of_another_pair, view_was_stored_by_an_earlier_release,
+           loss_of_a_member, loss_of_a_checkpoint, live_primary_keeps_its_role,
            outage_of_the_arbiter_is_no_lapse, no_successor_without_the_mark,
            record_of_another_volume_or_time, succeeded_primary_steps_down,
            whichever_starts_first_serves, history_begins_at_the_record,

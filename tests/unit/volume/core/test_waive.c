@@ -291,10 +291,14 @@ START_TEST (partner_without_its_record)
     cluster_run (&c);
     cluster_start (&c, 1);
     cluster_pass (&c, 2 * DEADLINE);
-    ck_assert (!writes ('x') && status_of (0)->suspended);
+    if (i == 0)
+      cluster_write (&c, 0, &r, 0, TL_BLOCK, 'x');
+    cluster_pass (&c, DEADLINE / 4);
+    ck_assert (!r.done && status_of (0)->suspended);
   }
   c.arbiter_up = true;
   cluster_pass (&c, 2 * DEADLINE);
+  ck_assert (r.done && r.core.error == 0);
   ck_assert (writes ('y'));
   ck_assert_uint_eq (status_of (0)->copies, 2);
   cluster_free (&c);

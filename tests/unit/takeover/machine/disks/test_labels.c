@@ -209,8 +209,11 @@ START_TEST (made)
   static const struct {
     const char *name;
     uint64_t value;
-  } pairs[] = {
-      {"state", 0}, {"pool_guid", UINT64_MAX}, {"top_guid", 7}, {"guid", 7}};
+  } pairs[] = {{"state", 0},
+               {"pool_guid", UINT64_MAX},
+               {"top_guid", 7},
+               {"guid", 7},
+               {"ashift", 9}};
   static unsigned char label[LABEL_BYTES];
   struct tl_reader in = {label + 4, sizeof label - 4, false};
   struct nv_pair pair;

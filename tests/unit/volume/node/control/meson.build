@@ -1,4 +1,4 @@
-foreach name : ['command', 'status_json']
+foreach name : ['command', 'status_json', 'usage']
   unit_programs += {'node-control-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, node_dep, status_read_dep])}
 endforeach

@@ -249,7 +249,7 @@ START_TEST (what_the_spool_has)
   status.spool_behind = 250000;
   node = answer ();
   spool = json_object_get (node, "spool");
-  ck_assert_uint_eq (json_object_size (spool), 12);
+  ck_assert_uint_eq (json_object_size (spool), 10);
   ck_assert_str_eq (text_of (spool, "path"), "/x");
   ck_assert_str_eq (text_of (spool, "state"), "follows");
   ck_assert_str_eq (text_of (spool, "trouble"), "");
