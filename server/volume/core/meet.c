@@ -160,12 +160,13 @@ confirm_peer (struct tl_core *c)
   }
 }
 
-/* A view with a mark needs no data. */
+/* A view with a mark needs no data, and a clean checkpoint lacks no write. */
 static bool
 both_are_empty (const struct tl_core *c)
 {
   return c->kept->data == TL_EMPTY && c->peer.data == TL_EMPTY &&
-         !c->spool.reading && !c->peer.reads &&
+         !c->spool.reading && !c->peer.reads && !c->peer.restored.closed &&
+         !(restored_counts (c) && c->spool.found.closed) &&
          !tl_view_marked (&c->record.view);
 }
 
