@@ -44,8 +44,9 @@ required_objection (const struct tl_core *c, const struct tl_change *change)
       (c->config.spool_required && !change->other_spool))
     return NULL;
   if (change->other_spool)
-    return "with on-spool-failure=error or freeze, writes would stop until the "
-           "new spool is in sync: reload with on-spool-failure=continue first";
+    return "with on-spool-failure=error or freeze (the default if spool-lag is "
+           "0), writes would stop until the new spool is in sync: reload with "
+           "on-spool-failure=continue first, and again without it afterwards";
   if (spool_state (c) != TL_SPOOL_FOLLOWS ||
       (c->peer_member && spool_of_peer (c) == TL_SPOOL_FAILED))
     return "with on-spool-failure=error or freeze, writes would stop now: wait "
