@@ -45,12 +45,26 @@ tl_log_flush (struct tl_node *node)
       snprintf (line, sizeof line, "%u lines of the log were lost", log->lost);
       log->lost = 0;
     }
+    log->writers++;
     tl_unlock (node);
     if (node->config.log)
       node->config.log (node->config.opaque, level, line);
     tl_lock (node);
+    log->writers--;
   }
   tl_unlock (node);
+}
+
+void
+tl_log_flush_unless_stuck (struct tl_node *node)
+{
+  bool stuck;
+
+  tl_lock (node);
+  stuck = node->log_queue.writers > 0;
+  tl_unlock (node);
+  if (!stuck)
+    tl_log_flush (node);
 }
 
 static void

@@ -19,6 +19,7 @@ struct tl_node;
 struct tl_log {
   unsigned first, n; /* (lock) a ring */
   unsigned lost;     /* (lock) lines for which there was no room */
+  unsigned writers;  /* (lock) threads that are writing a line */
   struct {
     enum tl_level level;
     char text[TL_LOG_LINE];
@@ -34,6 +35,11 @@ void tl_log_turn (struct tl_node *node);
 
 /* Hand over what is queued, on this thread.  Lock not held. */
 void tl_log_flush (struct tl_node *node);
+
+/* For the stop, which must not wait for the reader.  A thread that is writing
+ * a line either hangs, or writes the other lines too.
+ */
+void tl_log_flush_unless_stuck (struct tl_node *node);
 
 /* ---- What is wrong ---- */
 

@@ -245,7 +245,7 @@ tl_saved_write (struct tl_node *node)
                  : "the volume is not saved, so the last writes are lost "
                    "unless the peer has them; keep the peer running: ",
               ok ? node->saved.path : why);
-    tl_log_flush (node);
+    tl_log_flush_unless_stuck (node);
   }
   tl_lock (node);
   node->saved.over = true;
