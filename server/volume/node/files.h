@@ -63,7 +63,7 @@ void tl_persist_turn (struct tl_node *node);
 /* Leave a save that hangs to itself. */
 void tl_persist_end (struct tl_node *node);
 
-/* The node has stopped: give that save more time to end. */
+/* The node has stopped: wait until that save has ended. */
 void tl_persist_await (struct tl_node *node);
 
 /* ---- Files that disappear ---- */

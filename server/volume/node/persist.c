@@ -353,9 +353,21 @@ tl_persist_await (struct tl_node *node)
     ;
   ended = node->loop_ended;
   tl_unlock (node);
-  while (ended && node->persist.child > 0 && tl_now () < until &&
-         tl_reap (node->persist.child, &status) == 0)
+  /* The saved copy is for the same disk, where no signal would end the wait. */
+  while (ended && node->persist.child > 0 &&
+         tl_reap (node->persist.child, &status) == 0) {
+    if (tl_now () >= until) {
+      until = UINT64_MAX;
+      tl_lock (node);
+      tl_log_add (node, TL_WARNING,
+                  "state=%s: waiting for its disk, to save the volume; SIGKILL "
+                  "ends this node, and its copy is then lost",
+                  node->config.state);
+      tl_unlock (node);
+      tl_log_flush_unless_stuck (node);
+    }
     usleep (10000);
+  }
 }
 
 /* ---- Its memory ---- */
