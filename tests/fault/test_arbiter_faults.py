@@ -10,7 +10,7 @@ from lib.arbiters import BLOCKS, DEADLINE, FAULTS, faulty_pair, record
 from lib.duration import Duration
 from lib.history import Client, History
 from lib.link import LinkedPair
-from lib.rounds import Longest, check_history, work_for, work_until
+from lib.rounds import check_history, work_for, work_until
 
 # Until it is told to go on.
 WAITS = 'while [ ! -e "${0%/*}/go" ]; do sleep 0.02; done'
@@ -21,8 +21,7 @@ def test_going_on_alone():
     for name, commands in FAULTS.items():
         both, arbiter = faulty_pair()
         history = History(BLOCKS)
-        longest = Longest()
-        client = longest.watch(Client(both.a, history))
+        client = Client(both.a, history)
         work_for(client, 0.1)
         arbiter.fault(both.a, commands)
         both.b.kill()
@@ -30,13 +29,14 @@ def test_going_on_alone():
         work_for(client, DEADLINE + 1.2)
         pair.check(arbiter.met() > 0, 'the fault was not met')
         if 'swapped' not in name:
-            pair.check(client.failed > 0, f'{name}: nothing failed')
+            acknowledged = history.acknowledged
+            work_for(client, 0.1)
+            pair.equal(history.acknowledged, acknowledged, f'{name}: writes')
             status = both.a.status()
             pair.equal(status['suspended'], True, f'{name}: suspended')
             pair.equal(status['role'], 'Primary', f'{name}: role')
             pair.check('arbiter' in status['trouble'],
                        f'{name}: trouble {status["trouble"]!r}')
-        failed = client.failed
         arbiter.good(both.a)
         work_until(client, lambda: both.a.get('copies') == 1
                    and not both.a.get('suspended'), f'{name}: alone')
@@ -49,13 +49,12 @@ def test_going_on_alone():
         both.b.spawn()
         work_until(client, lambda: both.a.get('copies') == 2,
                    f'{name}: two copies')
-        longest.at_most(DEADLINE + 1, f'{name}: a request')
         client.close()
+        pair.equal(client.failed, 0, f'{name}: failed requests')
         both.wait_complete(both.a)
         check_history(both.a, history)
-        print(f'  {name}: {failed} failed, longest request'
-              f' {longest.seconds:.2f} s, acknowledged'
-              f' {history.acknowledged}, lost 0', flush=True)
+        print(f'  {name}: acknowledged {history.acknowledged}, lost 0',
+              flush=True)
         both.stop()
 
 

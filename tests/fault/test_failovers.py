@@ -19,7 +19,7 @@ LONGEST_STAY = 25  # rounds, then another pair
 
 # How its pair is set up.
 SETUPS = ({'arbiter': True},
-          {'arbiter': False, 'kept': True},
+          {'arbiter': False, 'kept': True, 'error': True},
           {'arbiter': True, 'kept': True},
           {'arbiter': True, 'auto-promote': True},
           {'arbiter': False},
@@ -30,7 +30,6 @@ def test_rounds():
     print(f'  seed {SEED}', flush=True)
     counts = collections.Counter()
     longest = {True: 0.0, False: 0.0}
-    overdue = {True: 0, False: 0}
     stays = max(min(ROUNDS, len(SETUPS)), -(-ROUNDS // LONGEST_STAY))
     number = changes = acknowledged = failed = checked = 0
     for i in range(stays):
@@ -53,7 +52,6 @@ def test_rounds():
         checked += stay.record.checked
         longest[stay.arbitrated] = max(longest[stay.arbitrated],
                                        stay.client.longest)
-        overdue[stay.arbitrated] += stay.client.overdue
     print('  ' + ', '.join(f'{name} {count}'
                            for name, count in sorted(counts.items())))
     print(f'  rounds {number}, changes of the primary {changes}, requests'
@@ -61,8 +59,7 @@ def test_rounds():
           ' lost 0, not linearizable 0')
     for arbitrated, seconds in longest.items():
         print(f'  longest request {"with" if arbitrated else "without"}'
-              f' arbiter {seconds:.2f} s; longer than the deadline and a'
-              f' second: {overdue[arbitrated]}', flush=True)
+              f' arbiter {seconds:.2f} s', flush=True)
     pair.check(failed > 0, 'no fault met a request in flight')
 
 

@@ -1,12 +1,11 @@
 """A node that stands still: shorter than the deadline nobody hears of it,
-longer and every request ends within the deadline and a second; an old primary
-that wakes up after the other was promoted acknowledges nothing and shows
-nothing old.
+longer and, with an arbiter or on-partner-loss=error, every request ends within
+the deadline and a second; an old primary that wakes up after the other was
+promoted answers nothing.
 """
 
 import errno
 import threading
-import time
 
 from lib import pair
 from lib.history import Client, History
@@ -41,7 +40,8 @@ def test_longer_error():
     """xen-api 6444: writes fail in time, and afterwards the device needs no
     help.
     """
-    both, history, client, longest = busy_pair(arbiter=False)
+    both, history, client, longest = busy_pair(arbiter=False,
+                                               on_partner_loss='error')
     both.b.pause()
     work_until(client, lambda: client.failed >= client.depth,
                'the requests in flight failed', DEADLINE + 2)
@@ -97,20 +97,9 @@ def test_shorter():
         both.stop()
 
 
-def outcome(client, function):
-    """Issue one request now; its result comes into the list."""
-    results = []
-
-    def done(error):
-        results.append(getattr(error, 'value', error))
-        return 1
-    function(done)
-    return results
-
-
 def test_old_primary_wakes_up():
     """ewwhite/zfs-ha 38: its first read and write after the promotion."""
-    for number in range(3):
+    for _ in range(3):
         both, history, client, _ = busy_pair()
         client.drain()
         fresh = both.a.connect()
@@ -120,25 +109,16 @@ def test_old_primary_wakes_up():
         both.b.twinlog('promote', expect=pair.DONE)
         new = both.b.connect()
         new.pwrite(b'2' * 4096, 0)
-        buffer = pair.nbd.Buffer(4096)
-        reads = outcome(fresh, lambda done: fresh.aio_pread(buffer, 0, done))
-        writes = outcome(fresh, lambda done: fresh.aio_pwrite(
-            pair.nbd.Buffer.from_bytearray(bytearray(b'9' * 4096)), 0, done))
-        began = time.monotonic()
+        reads = []
+        fresh.aio_pread(pair.nbd.Buffer(4096), 0,
+                        lambda error: reads.append(error) or 1)
+        write = pair.Waiting(fresh, b'9')
         both.a.resume()
-        while not (reads and writes) \
-                and time.monotonic() < began + 2 * DEADLINE + 3:
-            fresh.poll(20)
-        took = time.monotonic() - began
-        pair.check(reads and writes, f'no answer within {took:.1f} s')
-        pair.check(writes[0] != 0, 'the old primary acknowledged a write')
-        if reads[0] == 0:
-            pair.equal(bytes(buffer.to_bytearray()), b'2' * 4096,
-                       'a read of the old primary')
         both.a.wait(role='Secondary')
         both.wait_complete(both.b)
+        write.lasts(0.2)
+        pair.equal(len(reads), 0, 'answers to the read')
         pair.equal(bytes(new.pread(4096, 0)), b'2' * 4096, 'content')
-        print(f'  round {number}: both ended after {took:.2f} s', flush=True)
         both.stop()
 
 
@@ -154,12 +134,12 @@ def test_primary_pauses_under_load():
     new = Client(both.b, history, seed=1)
     work_for(new, 0.2)
     both.a.resume()
-    end = time.monotonic() + 2 * DEADLINE + 3
-    client.work(lambda: client.in_flight == 0 or time.monotonic() > end,
-                refill=False)
-    pair.equal(client.in_flight, 0, 'requests without an answer')
+    work_until(client, lambda: both.a.get('role') == 'Secondary',
+               'it steps down')
     # The history tells whether what it answered now was done before it slept.
     work_until(new, lambda: both.b.get('copies') == 2, 'two copies')
+    work_for(client, 0.1)
+    client.abandon()
     new.close()
     both.wait_complete(both.b)
     check_history(both.b, history)

@@ -1,11 +1,12 @@
 """A disk that answers nothing, so that not even SIGKILL ends who waits for it:
-status names it within the deadline, SIGTERM ends the node all the same, and all
-goes on once the disk answers.
+status names it within the deadline, the node can still be ended, and all goes
+on once the disk answers.
 """
 
 import os
+import signal
 
-from lib import pair
+from lib import pair, spooled
 from lib.disks import frozen, new_disk, own_mounts
 from lib.duration import Duration
 
@@ -28,6 +29,14 @@ def ends(node):
     end.end().at_most(BOUND, 'the end')
 
 
+def waits_to_save(node):
+    """A clean stop does not give up the only copy."""
+    since = len(node.log())
+    tells(node, 'state=', 'has not answered')
+    node.signal(signal.SIGTERM)
+    node.says('waiting for its disk', 'SIGKILL', since=since, seconds=30)
+
+
 def test_state():
     both = pair.Pair(arbiter=False, deadline=DEADLINE)
     node = both.a
@@ -43,10 +52,16 @@ def test_state():
             pair.equal(answer.returncode, pair.TIMED_OUT, 'degrade')
             pair.contains(answer.stderr, ['has not answered'], 'degrade')
         node.wait(copies=1, suspended=False, trouble='')
+        spooled.write(node, b'1')
+        with frozen(disk):
+            waits_to_save(node)
+        pair.equal(node.wait_end(), 0, 'exit status')
+        node.start().wait(role='Primary')
+        spooled.holds(node, b'1')
         view = node.get('view')
         with frozen(disk):
-            tells(node, 'state=', 'has not answered')
-            ends(node)
+            waits_to_save(node)
+            node.kill()
             # What it has left behind keeps others off the file.
             node.spawn()
             pair.equal(node.wait_end(), 1, 'exit status of a second start')

@@ -1,6 +1,7 @@
 """No room for the state file, on either node, when it is to be told who
 serves: what cannot be recorded does not happen, no request waits beyond the
-deadline and a second, and with room again the pair goes on by itself.
+deadline and a second unless it needs that record, and with room again the pair
+continues automatically.
 """
 
 import os
@@ -68,17 +69,15 @@ def test_primary_goes_on():
         disk.fill()
         view = a.get('view')
         disk.both.b.kill()
-        work_until(client, lambda: client.failed >= client.depth,
-                   'the requests in flight failed')
+        work_until(client, lambda: a.get('suspended'), 'it is suspended')
+        work_for(client, DEADLINE)
         if not arbiter:
             answer = a.twinlog('degrade', '--fenced')
             pair.check(answer.returncode != pair.DONE, 'degrade was done')
             pair.contains(answer.stderr, ['state'], 'degrade')
-        client.drain()
         written = [write.number for block in disk.history.candidates
                    for write in block if write.ended]
         work_for(client, DEADLINE)
-        client.drain()
         pair.equal([write.number for block in disk.history.candidates
                     for write in block if write.ended], written,
                    'what was acknowledged')
@@ -90,6 +89,9 @@ def test_primary_goes_on():
             a.twinlog('degrade', '--fenced', expect=pair.DONE)
         work_until(client, lambda: a.get('copies') == 1
                    and not a.get('suspended'), 'it goes on alone')
+        client.drain()
+        pair.equal(client.failed, 0, 'failed requests')
+        disk.longest.forget()
         disk.both.b.spawn()
         disk.end(a, 'primary, ' + ('arbiter' if arbiter else 'error'))
 

@@ -65,7 +65,7 @@ def connections(both, node):
 def test_one_way():
     """All or a third of what goes one way is lost, and nothing of the other."""
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter)
+        load = FilteredLoad(**pair.in_time(arbiter))
         for one in load.filters:
             one.drop(ALL)
             load.left_behind(arbiter)
@@ -105,7 +105,7 @@ def test_one_can_dial():
 def test_partner_gone():
     """It stays away: its connection does not live on either."""
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter)
+        load = FilteredLoad(**pair.in_time(arbiter))
         load.vanish(load.both.b)
         took = load.left_behind(arbiter)
         work_for(load.client, DEADLINE)
@@ -121,7 +121,7 @@ def test_partner_gone():
 def test_partner_gone_while_idle():
     """Nothing is written: the heartbeats tell."""
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter)
+        load = FilteredLoad(**pair.in_time(arbiter))
         load.client.drain()
         load.vanish(load.both.b)
         load.both.a.wait(DEADLINE + 5, connection_state='Connecting')
@@ -136,7 +136,7 @@ def test_partner_back_unnoticed():
     say of the old connection is lost too: only the new one tells.
     """
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter)
+        load = FilteredLoad(**pair.in_time(arbiter))
         for number in range(2):
             load.vanish(load.both.b)
             load.drop(RESETS)
@@ -156,7 +156,7 @@ def test_partner_back_unnoticed():
 def test_primary_gone():
     """The secondary notices, takes over, and has all of it."""
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter)
+        load = FilteredLoad(**pair.in_time(arbiter))
         both = load.both
         load.vanish(both.a)
         load.client.work(lambda: not load.client.alive())
@@ -179,7 +179,7 @@ def test_primary_gone():
 def test_large_packets_lost():
     """Heartbeats and handshakes pass, what is written does not."""
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter)
+        load = FilteredLoad(**pair.in_time(arbiter))
         load.drop(LARGE)
         load.left_behind(arbiter)
         work_for(load.client, 4 * DEADLINE)
@@ -192,7 +192,7 @@ def test_large_packets_lost():
 def test_too_slow():
     """1 Mbit/s: what is in flight takes longer than the deadline."""
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter, compress='none')
+        load = FilteredLoad(compress='none', **pair.in_time(arbiter))
         load.both.limit('1mbit')
         load.left_behind(arbiter)
         work_for(load.client, 3 * DEADLINE)
@@ -208,7 +208,7 @@ def test_large_request():
     """
     for arbiter, policy in POLICIES:
         both = NetworkPair(size='32M', deadline=DEADLINE, compress='none',
-                           arbiter=arbiter).create()
+                           **pair.in_time(arbiter)).create()
         both.limit('20mbit')
         client = both.a.connect()
         request = Duration()

@@ -96,7 +96,7 @@ def test_which_writes():
 def test_which_pairs():
     key = pair.make_psk(pair.make_directory(), 'a', 'b')
     for count, parameters in (
-            (1, {'spool': True}), (1, {'spool': True, 'spool_lag': 0}),
+            (1, {'spool': True}), (1, {'spool': True, 'spool_lag': 1}),
             (1, {'compress': 'auto'}), (1, {'tls_psk': key}),
             (0, {'store': pair.make_directory('/dev/shm')})):
         both = pair.Pair(**parameters).create()

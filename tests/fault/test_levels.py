@@ -157,10 +157,11 @@ def test_takeover():
 
 
 def test_without_agent():
-    site = Site(deadline=2, takeover='off', on_hang=None, arbiter=False)
+    site = Site(deadline=2, takeover='off', on_hang=None,
+                **pair.in_time(False))
     a, b = site.nodes
     site.pair.create()
-    b.node.terminate()
+    b.node.kill()
     client = a.node.connect()
     for _ in range(2):
         with contextlib.suppress(nbd.Error):

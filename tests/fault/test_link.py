@@ -20,7 +20,7 @@ BLIPS = int(os.environ.get('TWINLOG_BLIPS', '50'))
 
 
 def down_and_up(name, arbiter, family):
-    load = Load(arbiter=arbiter, family=family)
+    load = Load(family=family, **pair.in_time(arbiter))
     for _ in range(2):
         failed = load.client.failed
         load.both.cable('down')
@@ -55,7 +55,7 @@ def test_short_down():
     load.whole()
     load.none_failed()
     pair.equal(load.both.a.get('view'), view, 'view')
-    load.end('0.2 s down, error')
+    load.end('0.2 s down')
 
 
 def test_long_down():
@@ -73,7 +73,7 @@ def test_long_down():
     load.whole()
     load.none_failed()
     pair.equal(load.both.a.get('view'), view, 'view')
-    load.end('6.5 s down, error')
+    load.end('6.5 s down')
 
 
 def test_parts():
@@ -94,7 +94,7 @@ def test_deaf():
     """What is sent to one of them is lost, the other direction works."""
     for arbiter in (True, False):
         for number in range(2):
-            load = Load(arbiter=arbiter)
+            load = Load(**pair.in_time(arbiter))
             node = load.both.nodes[number]
             failed = load.client.failed
             load.both.deafen(node)
@@ -170,7 +170,9 @@ def test_promotion_across():
             work_for(fresh, 0.1)
             # The history tells whether what it answers now was done before.
             primary.resume()
-            client.drain()
+            work_until(client, lambda: primary.get('role') == 'Secondary',
+                       'it steps down')
+            client.abandon()
             load.both.cable('up')
             primary, client = other, fresh
             work_until(client, lambda: primary.get('copies') == 2,

@@ -1,10 +1,9 @@
-"""Rule T11 on both sockets: where an error could cost a ZFS pool acknowledged
-writes, a request gets neither an error nor a closed connection.
+"""Rule T11 on both sockets: unless the user has typed `error` or --disconnect,
+a request gets neither an error nor a closed connection.
 """
 
 import errno
 import json
-import struct
 import subprocess
 import time
 
@@ -15,14 +14,6 @@ from lib.spool_faults import faulty, preload
 DEADLINE = 1
 BEYOND = DEADLINE + 1.5  # seconds: any policy would have failed a request
 LOSSLESS = {'spool': True, 'spool_lag': 0}
-
-
-def label(node):
-    """As much of a ZFS label as the node reads."""
-    client = node.connect()
-    client.pwrite(b'\1\1\0\0', 16 << 10)
-    client.pwrite(struct.pack('<Q', 0x210da7ab10c7a11), (128 << 10) - 40)
-    client.shutdown()
 
 
 class Writers:
@@ -62,7 +53,7 @@ class Writers:
         equal(self.results, [result] * 2, 'results of the writes')
 
 
-def create(reason, zfs=True, peer=None, file='', **parameters):
+def create(reason, peer=None, file='', **parameters):
     """A pair, and writers on its primary, whose verdict has this REASON."""
     both = pair.Pair(**{'size': '1M', 'arbiter': False,
                         'deadline': DEADLINE, **parameters})
@@ -71,8 +62,6 @@ def create(reason, zfs=True, peer=None, file='', **parameters):
     both.a.parameters['config'] = both.a.path('conf')
     both.create()
     spooled.catch_up(both)
-    if zfs:
-        label(both.a)
     both.a.wait(log_reason=reason)
     return both, Writers(both.a)
 
@@ -83,12 +72,8 @@ def reload(node, text):
 
 
 def test_lost_peer():
-    for reason, settings in (
-            ('takeover', {'notify': 'true'}),
-            ('takeover', {'peer': {'notify': 'true'}}),
-            ('takeover', {'notify': ': twinlog-failover', 'zfs': False}),
-            ('spool', {**LOSSLESS, 'on_spool_failure': 'error'})):
-        both, writers = create(reason, **settings)
+    for settings in ({}, {**LOSSLESS, 'on_spool_failure': 'error'}):
+        both, writers = create('freeze', **settings)
         both.b.kill()
         writers.begin().wait()
         contains(both.a.get('suspended-reason'),
@@ -99,37 +84,24 @@ def test_lost_peer():
         both.stop()
 
 
-def test_others_fail():
-    for reason, settings in (
-            ('no-takeover', {}),
-            ('no-zfs', {'notify': 'true', 'zfs': False}),
-            ('explicit-error', {'notify': 'true', 'on_partner_loss': 'error'})):
-        both, writers = create(reason, **settings)
-        both.b.kill()
-        writers.begin().end_with(errno.EIO)
-        both.stop()
-
-
-def test_clean_stop_of_the_peer():
-    both, writers = create('takeover', notify='true', deadline=3)
-    both.b.terminate()
+def test_typed_error():
+    both, writers = create('explicit-error', on_partner_loss='error')
+    both.b.kill()
     writers.begin().end_with(errno.EIO)
-    both.b.start()
-    both.a.wait(log_waits=True)
 
 
 def test_reload():
-    both, writers = create('no-takeover')
-    reload(both.a, 'notify = true\n')
+    both, writers = create('explicit-error', file='on-partner-loss = error\n')
+    reload(both.a, '')
     both.b.kill()
     writers.begin().wait()
-    contains(reload(both.a, 'notify = true\non-partner-loss = error\n'),
+    contains(reload(both.a, 'on-partner-loss = error\n'),
              ['changed on-partner-loss='], 'the reply')
     writers.end_with(errno.EIO)
 
 
-def superseded(**settings):
-    both, writers = create('takeover', arbiter=True, deadline=3, **settings)
+def superseded(reason='freeze', **settings):
+    both, writers = create(reason, arbiter=True, deadline=3, **settings)
     both.a.pause()
     writers.begin()
     both.b.wait(60, role='Primary')
@@ -147,8 +119,8 @@ def test_superseded():
 
 
 def test_paused_with_a_required_spool():
-    both, writers = superseded(takeover='on', on_spool_failure='error',
-                               **LOSSLESS)
+    both, writers = superseded('takeover', takeover='on',
+                               on_spool_failure='error', **LOSSLESS)
     writers.clients.clear()
     both.a.wait(clients=0)
 
@@ -165,7 +137,7 @@ def test_client_leaves_a_full_queue():
 
 def test_node_stops():
     """No reply, so that the device of `twinlog attach` keeps the requests."""
-    both, writers = create('freeze', on_partner_loss='freeze')
+    both, writers = create('freeze')
     both.b.kill()
     writers.begin()
     both.a.wait(ap_in_flight=2)
@@ -174,8 +146,7 @@ def test_node_stops():
 
 
 def test_failed_spool():
-    both, writers = create('spool', file='on-spool-failure = freeze\n',
-                           **LOSSLESS)
+    both, writers = create('freeze', spool=True)
     for node in both.nodes:
         with faulty(node, word='hang'):
             writers.begin().wait()
@@ -186,9 +157,9 @@ def test_failed_spool():
     with faulty(both.a, word='hang'):
         reload(both.a, 'on-spool-failure = error\n')
         writers.begin().end_with(errno.EIO)
-        reload(both.a, 'on-spool-failure = freeze\n')
-        writers.begin().wait(0.5)
         reload(both.a, '')
+        writers.begin().wait(0.5)
+        reload(both.a, 'on-spool-failure = continue\n')
         writers.end_with(0)
 
 
@@ -197,8 +168,7 @@ def test_check():
     for settings, expected in (
             ({}, []),
             ({'on_partner_loss': 'error'}, ['on-partner-loss=error']),
-            ({'on_spool_failure': 'error'}, ['on-spool-failure=error']),
-            ({'notify': 'true'}, ['plain nbd-client'])):
+            ({'on_spool_failure': 'error'}, ['on-spool-failure=error'])):
         words = [word for word in node.arguments(**settings)
                  if '=' in word and word[0].islower()]
         answer = json.loads(subprocess.run(
@@ -210,7 +180,7 @@ def test_check():
 
 if __name__ == '__main__':
     preload()
-    pair.main(test_lost_peer, test_others_fail, test_clean_stop_of_the_peer,
-              test_reload, test_superseded, test_paused_with_a_required_spool,
+    pair.main(test_lost_peer, test_typed_error, test_reload, test_superseded,
+              test_paused_with_a_required_spool,
               test_client_leaves_a_full_queue, test_node_stops,
               test_failed_spool, test_check)

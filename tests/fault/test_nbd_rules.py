@@ -151,7 +151,8 @@ def test_counts():
 
 def test_extents_end():
     """... before a part that the node cannot tell, on either socket."""
-    both = pair.Pair(arbiter=False, deadline=0.3).create()
+    both = pair.Pair(arbiter=False, on_partner_loss='error',
+                     deadline=0.3).create()
     clients = [both.a.connect(own) for own in (True, False)]
     both.b.kill()
     pair.expect_error(lambda: clients[0].pwrite(b'x', 5 * pair.MIB), EIO,
@@ -230,7 +231,8 @@ def test_large_and_small():
 
 def test_ends():
     """The node ends while requests wait: they get ESHUTDOWN."""
-    both = pair.Pair(arbiter=False, deadline=60).create()
+    both = pair.Pair(arbiter=False, on_partner_loss='error',
+                     deadline=60).create()
     idle, client = raw.Raw(both.a), raw.Raw(both.a)
     both.b.kill()
     for i in range(40):

@@ -44,7 +44,7 @@ def undisturbed(load, view, name):
 def test_delay_below():
     """Each request takes long, but not so long: slow is not gone."""
     for arbiter, policy in POLICIES:
-        load, network = begin(arbiter=arbiter, deadline=LONG)
+        load, network = begin(deadline=LONG, **pair.in_time(arbiter))
         view = load.both.a.get('view')
         network.become(delay=MS / 5)
         work_for(load.client, 3 * DEADLINE)
@@ -56,7 +56,7 @@ def test_delay_below():
 def test_delay_above():
     """Longer than the deadline: as if the partner were gone."""
     for arbiter, policy in POLICIES:
-        load, network = begin(arbiter=arbiter)
+        load, network = begin(**pair.in_time(arbiter))
         network.become(delay=1.5 * MS)
         if arbiter:
             load.until('alone', copies=1, suspended=False)
@@ -79,7 +79,7 @@ def test_delay_at_the_edge():
     again the partner is filled, lets the next write wait, and is left behind.
     """
     for arbiter, policy in POLICIES:
-        load, network = begin(arbiter=arbiter)
+        load, network = begin(**pair.in_time(arbiter))
         network.become(delay=MS / 2)
         work_for(load.client, 5 * DEADLINE)
         if arbiter:
@@ -92,7 +92,7 @@ def test_loss():
     of handshakes and resyncs too.
     """
     for arbiter, policy in POLICIES:
-        load, network = begin(arbiter=arbiter)
+        load, network = begin(**pair.in_time(arbiter))
         for loss in (1, 5, 10, 20, 30):
             network.become(loss=loss)
             work_for(load.client, DEADLINE / 2)
@@ -106,7 +106,7 @@ def test_loss():
 def test_reorder():
     """Later packets overtake by up to 20 ms."""
     for arbiter, policy in POLICIES:
-        load, network = begin(arbiter=arbiter, deadline=LONG)
+        load, network = begin(deadline=LONG, **pair.in_time(arbiter))
         view = load.both.a.get('view')
         network.become(delay=1, jitter=20)
         work_for(load.client, 2 * DEADLINE)

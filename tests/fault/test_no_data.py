@@ -73,7 +73,8 @@ def test_member():
     """Policy error: the partner stays a member, and writes fail at once, also
     while it is connected.
     """
-    both = NetworkPair(deadline=DEADLINE, arbiter=False).create()
+    both = NetworkPair(deadline=DEADLINE, arbiter=False,
+                       on_partner_loss='error').create()
     client = both.a.connect()
 
     def fails():

@@ -200,15 +200,10 @@ def shows_edited(page, machine, node):
           'the latency axis')
     page.screenshot('edited')
 
-    unknown = 'the loss is unknown'
-    for change, spool, words in (
-            ({'survival-verdict': None}, {}, unknown),
-            ({}, {'lag-warning': 'it holds XFS'}, 'at risk it holds XFS'),
-            ({'survival-verdict': 'no', 'survival-reason': 'split-brain'}, {},
-             unknown)):
-        (machine.root / 'status').write_text(json.dumps(
-            [{**status, **change, 'spool': {**status['spool'], **spool}}]))
-        page.shows('#both', words)
+    for change in ({'survival-verdict': None},
+                   {'survival-verdict': 'no', 'survival-reason': 'split-brain'}):
+        (machine.root / 'status').write_text(json.dumps([status | change]))
+        page.shows('#both', 'the loss is unknown')
 
 
 def shows_spool_in_ram(page, machine):

@@ -50,7 +50,7 @@ def no_acks(frame):
 
 def lose(kind, arbiter, reason=None):
     """Nothing of KIND arrives for a while; later connections are good."""
-    both = proxied(arbiter=arbiter)
+    both = proxied(**pair.in_time(arbiter))
     history = History(BLOCKS)
     longest = Longest()
     client = longest.watch(Client(both.a, history))

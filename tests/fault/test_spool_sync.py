@@ -73,7 +73,7 @@ def test_scripts_wait():
 
 def test_ram_only():
     """The primary dies first."""
-    both = spooled.create(deadline=60, arbiter=False)
+    both = spooled.create(deadline=60, arbiter=False, spool_lag=1)
     restart_b(both)
     with faulty(both.b, word='hang'):
         both.a.resume()

@@ -3,8 +3,9 @@ after round: packets late, lost, out of order, lost one way, the cable pulled, a
 slow cable, connections killed, the partner standing still, either node killed
 and started again, its RAM kept or, of the partner, lost.  Where there is an
 arbiter the other node takes over meanwhile where it can, told to or by itself.
-The clients of both nodes make one history, no request waits beyond the deadline
-and a second, and after each round the pair is whole again without help.
+The clients of both nodes make one history, with on-partner-loss=error no
+request waits beyond the deadline and a second, and after each round the pair is
+whole again without help.
 
 TWINLOG_SWIZZLES: how many rounds (9), a third of them without an arbiter.
 TWINLOG_SEED: of the random numbers.
@@ -203,13 +204,14 @@ class Swizzle(Load):
             self.work(0.05)
         self.client.drain()
         for old in self.old:
-            old.drain()
+            old.abandon()
         self.old.clear()
         self.both.wait_complete(self.primary)
         check_history(self.primary, self.history)
         print(f'  {what}: longest request {self.longest.seconds:.2f} s',
               flush=True)
-        self.longest.at_most(DEADLINE + 1, f'{what}: a request')
+        if self.primary.get('policy') == 'error':
+            self.longest.at_most(DEADLINE + 1, f'{what}: a request')
         self.longest.forget()
 
 
@@ -222,7 +224,7 @@ def run_rounds(rounds, seed, **parameters):
 
 
 def test_without_arbiter():
-    run_rounds(ROUNDS // 3, SEED, arbiter=False)
+    run_rounds(ROUNDS // 3, SEED, **pair.in_time(False))
 
 
 def test_with_arbiter():

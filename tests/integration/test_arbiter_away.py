@@ -135,10 +135,10 @@ def test_partner_stays_away():
                   'the reason names what it takes')
     pair.contains(both.a.get('suspended-reason'), ['arbiter', 'copies'],
                   'suspended-reason')
-    pair.check(not write(both.a, b'x'), 'a write with one copy, unasked')
+    waiting = pair.Waiting(both.a.connect()).lasts(2 * DEADLINE)
     bring_back()
     both.a.wait(suspended=False, copies=1)
-    pair.check(write(both.a, b'y'), 'a write with the arbiter')
+    waiting.ends()
 
 
 if __name__ == '__main__':

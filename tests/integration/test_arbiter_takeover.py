@@ -1,6 +1,5 @@
 """With an arbiter and auto-promote=on, a pair recovers without an operator."""
 
-import errno
 import os
 import time
 
@@ -49,19 +48,14 @@ def test_slow_arbiter():
 
 
 def test_slower_than_its_time():
-    """G4 holds all the same."""
+    """The write waits for the arbiter's next answer."""
     both, arbiter, client = written(proxy.ProxiedPair, arbiter_timeout=1)
     darken(both, arbiter)
-    pair.expect_error(lambda: client.pwrite(DATA, 0), errno.EIO, 'the write')
-    pair.equal(both.a.get('arbiter-reason'),
-               'no answer from the arbiter in 1.0 s', 'the reason')
-
-
-def waits(client, seconds, what):
-    """A write gets no reply, and its connection stays open."""
-    client.aio_pwrite(pair.nbd.Buffer.from_bytearray(bytearray(pair.BLOCK)), 0)
-    pair.stays(lambda: client.poll(20) >= 0 and client.aio_in_flight() == 1,
-               seconds, f'a write waits {what}')
+    write = pair.Waiting(client)
+    both.a.wait(arbiter_reason='no answer from the arbiter in 1.0 s')
+    write.lasts(2)
+    arbiter.good(both.a)
+    write.ends()
 
 
 def test_no_error_before_a_takeover():
@@ -71,12 +65,12 @@ def test_no_error_before_a_takeover():
     late, superseded = both.a.connect(own=True), both.a.connect(own=True)
     arbiter.fault(both.a, 'exit 2')
     both.proxy.rule = lambda frame: proxy.DROP
-    waits(late, both.a.get('deadline-seconds') + 3, 'after the deadline')
+    pair.Waiting(late).lasts(both.a.get('deadline-seconds') + 3)
     both.proxy.close()
     both.b.wait(40, role='Primary')
     arbiter.fault(both.a, '')
     both.a.wait(40, role='Secondary')
-    waits(superseded, 1, 'on a secondary')
+    pair.Waiting(superseded).lasts(1)
 
 
 def test_it_hangs_and_the_link_returns():
@@ -128,7 +122,8 @@ def test_fenced():
     both.a.wait(role='Secondary', disk_state='Outdated')
     pair.check('reservation conflict' in both.a.log(),
                'its own round did not fail')
-    pair.expect_error(lambda: client.pwrite(DATA, 0), errno.ESHUTDOWN, 'write')
+    pair.Waiting(client).lasts(1)
+    pair.hang_up(client)
     both.proxy.open = True
     has_taken_over(both)
     arbiter.good(both.a)

@@ -43,7 +43,7 @@ STATUS = {
     'promotion': (dict, type(None)),
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
-    'peer-parameters': (dict, type(None)),
+    'peer-parameters': (dict, type(None)), 'peer-usage': (dict, type(None)),
     'version': str, 'peer-version': (str, type(None)),
     'service': (dict, type(None)), 'peer-service': (dict, type(None)),
     'survival-verdict': str, 'survival-reason': str, 'survival-text': str,

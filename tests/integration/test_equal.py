@@ -105,7 +105,7 @@ def test_cut_without_loss():
     """
     store = pair.make_directory('/dev/shm')
     both = pair.Pair(size=BLOCKS * pair.BLOCK, store=store, arbiter=False,
-                     deadline=0.5).create()
+                     on_partner_loss='error', deadline=0.5).create()
     history = History(BLOCKS)
     client = Client(both.a, history)
     work_for(client, 0.2)

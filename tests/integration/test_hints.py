@@ -34,7 +34,7 @@ def healthy(both, primary):
 
 def apart(keep):
     """Both have created the volume, without having met; KEEP: the nodes whose
-    RAM was kept since.
+    RAM was kept since.  The others have crashed.
     """
     both = pair.Pair(arbiter=False, deadline=1)
     store = pair.make_directory('/dev/shm')
@@ -44,7 +44,10 @@ def apart(keep):
         node.start()
         node.twinlog('create', '--alone', expect=pair.DONE)
         node.connect().pwrite(node.name.encode() * 4096, 0)
-        node.terminate()
+        if node.name in keep:
+            node.terminate()
+        else:
+            node.kill()
     for node in both.nodes:
         node.start()
     return both

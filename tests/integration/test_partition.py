@@ -105,7 +105,7 @@ def test_race_for_the_arbiter():
         both.light()
         pair.wait_for(lambda: primaries(both) == [primary],
                       'one primary is left', 10)
-        old.close()
+        old.abandon()
         healed(both, primary, history)
 
 
@@ -131,13 +131,13 @@ def test_no_stale_read():
         return 1
     old.aio_pread(buffer, 0, done)
     lit = time.monotonic() + 0.3
-    end = lit + 10
-    while not errors and time.monotonic() < end:
+    end = lit + 1
+    while not errors and (time.monotonic() < end
+                          or both.a.get('role') == 'Primary'):
         if lit and time.monotonic() > lit:
             both.light()
             lit = None
         old.poll(50)
-    pair.check(errors, 'a read without an end')
     if errors == [0]:
         pair.equal(bytes(buffer.to_bytearray()), b'2' * 4096,
                    'read from the one overtaken')
@@ -148,7 +148,7 @@ def test_cut_without_arbiter():
     """Writes fail at the deadline; when the link is back they go on, and only
     what was in doubt is copied.
     """
-    both, history = linked(arbiter=False, deadline=0.5)
+    both, history = linked(arbiter=False, on_partner_loss='error', deadline=0.5)
     for towards in (None, both.a, both.b):
         client = Client(both.a, history)
         work_for(client, 0.1)

@@ -81,9 +81,13 @@ def switched_arbiter(both_directory):
 
 # ---- error ----
 
+def failing(deadline):
+    return pair.Pair(arbiter=False, on_partner_loss='error',
+                     deadline=deadline).create()
+
+
 def test_error_partner_killed():
-    both = pair.Pair(arbiter=False, deadline=1).create()
-    pair.equal(both.a.get('policy'), 'error', 'default without an arbiter')
+    both = failing(1)
     client = both.a.connect()
     pair.equal(write(client, b'1')[1], 0, 'a write while connected')
     both.b.kill()
@@ -112,7 +116,7 @@ def test_error_partner_killed():
 
 def test_error_not_before_the_deadline():
     """A partner that pauses for less than the deadline costs no error."""
-    both = pair.Pair(arbiter=False, deadline=4).create()
+    both = failing(4)
     client = both.a.connect()
     both.b.pause()
     results = is_stuck(client, 2.0)
@@ -124,7 +128,7 @@ def test_error_not_before_the_deadline():
 
 def test_error_partner_paused():
     """A partner that pauses for longer: EIO, and help is not needed after."""
-    both = pair.Pair(arbiter=False, deadline=0.5).create()
+    both = failing(0.5)
     client = both.a.connect()
     both.b.pause()
     fails_at_deadline(client, 0.5)
@@ -138,7 +142,7 @@ def test_error_reads():
     """What is on both nodes stays readable without the partner; what only
     this one has is not shown.
     """
-    both = pair.Pair(arbiter=False, deadline=0.5).create()
+    both = failing(0.5)
     client = both.a.connect()
     client.pwrite(b'1' * 8192, 0)
     both.b.kill()
@@ -151,7 +155,7 @@ def test_error_reads():
 
 
 def test_degrade():
-    both = pair.Pair(arbiter=False, deadline=0.5).create()
+    both = failing(0.5)
     client = both.a.connect()
     both.b.kill()
     both.a.wait(connection_state='Connecting')
@@ -160,9 +164,6 @@ def test_degrade():
     answer = both.a.twinlog('degrade')
     pair.check(answer.returncode in (pair.USAGE, pair.REFUSED),
                f'degrade without --fenced: {answer.returncode}')
-    answer = both.a.ask({'command': 'degrade', 'fenced': True,
-                         'if-stopped': True})
-    pair.equal(answer['status'], pair.REFUSED, 'if-stopped after a crash')
     pair.equal(both.a.get('suspended'), True, 'suspended')
     both.a.twinlog('degrade', '--fenced', expect=pair.DONE)
     pair.equal(write(client, b'4')[1], 0, 'a write after degrade')
@@ -233,17 +234,14 @@ def test_arbiter_unreachable():
     client.pwrite(b'1' * 4096, 0)
     open(down, 'w').close()
     both.b.kill()
-    took, error = write(client, b'2')
-    pair.equal(error, EIO, 'a write without partner and arbiter')
-    pair.check(0.95 <= took.seconds, f'it failed after {took.seconds:.2f} s')
-    took.at_most(2.8)
+    results = is_stuck(client, 2.8)
     status = both.a.status()
     pair.equal(status['suspended'], True, 'suspended')
     pair.contains(status['trouble'] or '', ['arbiter'], 'trouble')
     # Reachable again: it goes on by itself.
     os.unlink(down)
     both.a.wait(copies=1, suspended=False)
-    pair.equal(write(client, b'3')[1], 0, 'a write once it answers')
+    pair.equal(ends(client, results), 0, 'the write once it answers')
     pair.check(not both.a.get('trouble'), 'trouble that has passed')
 
 
@@ -280,23 +278,14 @@ def test_arbiter_refuses():
     new = both.b.connect()
     new.pwrite(b'2' * 4096, 0)
 
-    # Written to the old primary before it knows: no success, no old content.
-    results, reads = [], []
-    buffer = pair.nbd.Buffer(4096)
-    client.aio_pwrite(pair.nbd.Buffer.from_bytearray(bytearray(b'9' * 4096)),
-                      4096, lambda error: results.append(
-                          getattr(error, 'value', error)) or 1)
-    client.aio_pread(buffer, 0, lambda error: reads.append(
-        getattr(error, 'value', error)) or 1)
+    # Neither what the old primary got before it knew, nor later, is answered.
+    early = pair.Waiting(client, b'9', 4096)
+    client.aio_pread(pair.nbd.Buffer(4096), 0, early.done)
     both.a.resume()
-    pair.check(ends(client, results) != 0, 'the old primary acknowledged')
-    if ends(client, reads) == 0:
-        pair.equal(bytes(buffer.to_bytearray()), b'2' * 4096,
-                   'a read of the old primary')
     both.a.wait(role='Secondary')
-    # A client of the time before gets nothing more.
-    pair.check(write(client, b'8')[1] != 0, 'a later write succeeded')
     both.wait_complete(both.b)
+    pair.Waiting(client, b'8').lasts(0.5)
+    early.lasts(0.1)
     pair.equal(new.pread(8192, 0), b'2' * 4096 + bytes(4096), 'content')
 
 
@@ -320,8 +309,8 @@ def test_killed_while_alone():
 # ---- freeze and continue ----
 
 def test_freeze():
-    both = pair.Pair(arbiter=False, on_partner_loss='freeze',
-                     deadline=0.3).create()
+    both = pair.Pair(arbiter=False, deadline=0.3).create()
+    pair.equal(both.a.get('policy'), 'freeze', 'default without an arbiter')
     client = both.a.connect()
     both.b.kill()
     results = is_stuck(client, 1.5)

@@ -160,11 +160,19 @@ def test_one_of_several():
 def test_suspended_before():
     a = Machine(lone_primary()).imported('tank', 'home')
     a.write('tank', 'SUSPENDED\n')
+    a.write(a.device, '')
     for pools, status in (('tank', FAILED), ('tank,home', PARTLY)):
         a.fail_over('--pool', pools, expect=status,
                     says=['pool tank is SUSPENDED'])
     a.run('twinlog-move', '--take', '--dry-run', '--pool', 'tank',
           expect=FAILED, says=['pool tank is SUSPENDED'])
+
+
+def test_dead_log():
+    """The pool was imported with another device than the one attached now."""
+    a = Machine(lone_primary()).imported('tank')
+    a.fail_over('--pool', 'tank', expect=FAILED, says=['log device is dead'])
+    pair.equal(shared(a), 0, 'shared')
 
 
 def test_share():
@@ -272,5 +280,5 @@ if __name__ == '__main__':
     pair.main(test_encrypted, test_key_behind_a_mount, test_not_mounted,
               test_imported_meanwhile,
               test_one_of_several, test_mount_order, test_stale_shares,
-              test_suspended_before, test_share, test_no_answer,
+              test_suspended_before, test_dead_log, test_share, test_no_answer,
               test_late_promotion, test_names, test_move, test_move_back)

@@ -60,7 +60,6 @@ CASES = (
     ('TwinlogGone', 12, {'^twinlog': GONE}),
     ('TwinlogTrouble', 15, {'trouble': becomes(0, 1)}),
     ('TwinlogTrouble', 15, {'spool_state.*failed': becomes(0, 1)}),
-    ('TwinlogUnsafeSpoolLag', 15, {'lag_unsafe': becomes(0, 1)}),
     ('TwinlogStalls', 11, {'stalls': '0x9 2+2x30'}),
     ('TwinlogReconnects', 11, {'connections': '1x9 3+2x30'}),
     ('TwinlogSlowWrites', 20, {BUCKETS: '0+100x40', BUCKETS + r'0\.0':

@@ -62,12 +62,7 @@ def test_powered_off():
         other.pwrite(b'2' * 4096, 0)
         both.a.resume()
         both.wait_complete(both.b)
-        try:
-            client.pwrite(b'3' * 4096, 0)
-        except pair.nbd.Error:
-            pass
-        else:
-            raise pair.Failure('an overtaken node acknowledged')
+        pair.Waiting(client).lasts(0.3)
         pair.equal(other.pread(4096, 0), b'2' * 4096, 'content')
         both.stop()
 

@@ -83,7 +83,7 @@ def test_all_or_nothing():
                 ({'spool_lag': 0}, ['needs a spool']),
                 ({'peer': f'127.0.0.1:{port}'}, ['own address']),
                 ({'listen': f'127.0.0.1:{taken.getsockname()[1]}'}, ['in use']),
-                ({'spool': a.path('log')}, ['spool=']),
+                ({'spool': a.path('log'), 'spool_lag': 1}, ['spool=']),
                 ({'spool': '/etc/twinlog-test.spool'}, ['systemctl reload']
                  if a.confined else None),
                 ({'tls_psk': a.path('none')}, ['No such file'])):
@@ -144,14 +144,18 @@ def test_spools():
     """Added, replaced and made strict; then both machines crash."""
     busy = Busy()
     a, b = busy.both.nodes
+    contains(busy.reload(a, expect=pair.REFUSED, spool=a.path('first')),
+             ['the default', 'on-spool-failure=continue first'], 'reload')
     for name in ('first', 'second', 'first'):
         for node in (a, b):
-            contains(busy.reload(node, spool=node.path(name)),
+            contains(busy.reload(node, spool=node.path(name),
+                                 on_spool_failure='continue'),
                      ['changed spool='], 'reload')
             follow(busy)
             equal(node.get('spool')['path'], node.path(name), 'the spool')
     for node in (a, b):
-        busy.reload(node, spool_lag=0, on_spool_failure='error')
+        contains(busy.reload(node, on_spool_failure=None),
+                 ['changed on-spool-failure='], 'reload')
     busy.rest()
     spooled.crash(busy.both)
     a.start()

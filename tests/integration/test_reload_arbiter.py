@@ -75,7 +75,7 @@ def test_added():
     a, b = busy.both.nodes
     contains(busy.reload(a, arbiter=new), ['when the peer is reloaded too'],
              'the first reload')
-    equal((a.get('arbiter'), a.get('policy')), (False, 'error'), 'until then')
+    equal((a.get('arbiter'), a.get('policy')), (False, 'freeze'), 'until then')
     contains(a.get('trouble'), ['not in effect yet'], 'trouble')
     busy.reload(b, arbiter=new)
     settle(busy, arbiter_answers=True, policy='arbiter')
@@ -87,7 +87,7 @@ def test_removed():
     a, b = busy.both.nodes
     for node in (b, a):
         busy.reload(node, arbiter=None)
-    settle(busy, arbiter=False, policy='error')
+    settle(busy, arbiter=False, policy='freeze')
     busy.rest()
     a.kill()
     b.wait(connection_state='Connecting')

@@ -22,10 +22,16 @@ def test_values():
     is_refused(node, '/not/there/spool', 'directory', spool='/not/there/spool')
     is_refused(node, '/dev/null', 'partition', spool='/dev/null')
     parameters, problems = check(node, pair.DONE)
-    pair.equal((parameters['spool'], parameters['spool-lag'], problems),
-               (node.path('spool'), '1', ''), 'check')
-    parameters, _ = check(node, pair.DONE, spool_lag='0.25 s')
-    pair.equal(parameters['spool-lag'], '0.25', 'spool-lag')
+    pair.equal((parameters['spool'], problems), (node.path('spool'), ''),
+               'check')
+    for given, expected in (({}, ('0', 'freeze')),
+                            ({'spool_lag': '0.25 s'}, ('0.25', 'continue')),
+                            ({'takeover': 'on'}, ('1', 'continue')),
+                            ({'takeover': 'on', 'spool_lag': 0},
+                             ('0', 'freeze'))):
+        parameters = check(node, pair.DONE, **given)[0]
+        pair.equal((parameters['spool-lag'], parameters['on-spool-failure']),
+                   expected, f'the lag and the policy with {given}')
     path = node.path('node.conf')
     with open(path, 'w') as file:
         file.write('spool-lag = 2.5  # seconds\n')
@@ -136,7 +142,7 @@ def test_status():
         'path': both.a.path('spool'), 'state': 'follows', 'seconds-behind': 0,
         'ram-only': False, 'volatile': False,
         'bytes-behind': 0, 'read-bytes': None, 'unread-bytes': None,
-        'trouble': '', 'lag-warning': '', 'repair': '', 'restored': None,
+        'trouble': '', 'restored': None,
     }, 'spool')
     for node in both.nodes:
         text = node.twinlog('status', expect=pair.DONE).stdout

@@ -12,7 +12,7 @@ RECORD = b'tl-momen'  # a moment in the log of a spool begins with it
 
 def test_both_back():
     for arbiter in (True, False):
-        both = spooled.create(arbiter=arbiter)
+        both = spooled.create(arbiter=arbiter, spool_lag=1)
         spooled.crash(both)
         both.start()
         for node in both.nodes:
@@ -215,8 +215,8 @@ def test_order():
 
 
 def test_no_lag():
-    """With spool-lag=0 not even the last write is missing."""
-    both = spooled.create(spool_lag=0)
+    """By default, not even the last write is missing."""
+    both = spooled.create()
     spooled.write(both.a, b'2')
     spooled.crash(both)
     both.start()

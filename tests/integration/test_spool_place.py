@@ -39,7 +39,7 @@ def test_not_mounted():
 
 def test_not_mounted_with_peer():
     """The node gets its copy in RAM; a new spool takes an empty file."""
-    both, place = spooled.make(), pair.make_directory()
+    both, place = spooled.make(spool_lag=1), pair.make_directory()
     both.b.parameters['spool'] = path = f'{place}/spool'
     with mounted(place, *image_of('ext4')):
         spooled.catch_up(both.create())

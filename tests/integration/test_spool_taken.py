@@ -82,7 +82,7 @@ def test_mounted_again():
     """The advice works as it is: the only copy stays in RAM."""
     disk, place = image_of('ext4'), pair.nodes_directory()
     with mounted(place, *disk):
-        node = alone(f'{place}/spool')
+        node = alone(f'{place}/spool', on_spool_failure='continue')
     fails(node, 'mount its file system')
     spooled.write(node, b'2')
     with mounted(place, *disk):

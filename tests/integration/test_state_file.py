@@ -2,7 +2,6 @@
 line, a nonzero status or a refusal, nothing changed.
 """
 
-import errno
 import os
 import shutil
 
@@ -219,12 +218,11 @@ def test_full_disk_of_primary():
     filler = fill(tiny)
     view = both.a.get('view')
     both.b.kill()
-    pair.expect_error(lambda: client.pwrite(b'y' * 4096, 0), errno.EIO,
-                      'a write that could not be recorded')
+    write = pair.Waiting(client, b'z').lasts(3)
     pair.equal(both.a.get('view'), view, 'view')
     os.unlink(filler)
     both.a.wait(copies=1, suspended=False)
-    client.pwrite(b'z' * 4096, 0)
+    write.ends()
     pair.equal(client.pread(4096, 0), b'z' * 4096, 'content')
 
 

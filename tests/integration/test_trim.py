@@ -168,7 +168,8 @@ def test_hole_is_certain():
     """What only one node has trimmed is not told as a hole: the other node may
     still serve what was there.
     """
-    both = pair.Pair(size='64M', arbiter=False, deadline='0.5').create()
+    both = pair.Pair(size='64M', arbiter=False, on_partner_loss='error',
+                     deadline='0.5').create()
     client = both.a.connect()
     client.pwrite(b'x' * 4096, 40 * MIB)
     both.b.pause()

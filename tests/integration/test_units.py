@@ -92,7 +92,6 @@ def reboot(both, a, b):
     pair.equal(a.told('export home'), 0, 'exports of another pool')
     b.write('import-tank', '')
     both.a.terminate()
-    b.says('running degraded, with one copy')
     b.says('serves the pools tank')
     both.b.wait(suspended=False, copies=1)
     both.a.start()

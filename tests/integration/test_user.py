@@ -189,7 +189,7 @@ def test_reload():
         path = configure(node)
         start(node)
         node.twinlog('create', '--alone', expect=pair.DONE)
-        text = read(path)
+        text = f'{read(path)}spool-lag = 1\n'
         write(path, f'{text}spool = {devices[0]}\n')
         pair.check(not may('test', '-r', devices[0]), 'it was lent')
         for _ in range(2):  # also while the node holds it

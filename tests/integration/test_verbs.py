@@ -204,15 +204,14 @@ def test_move_by_hand():
 
 def test_notify():
     """Root runs a failover for the node, but no message about one."""
-    for command, word, status in (
-            ('echo twinlog failover --notify', 'failover', DONE),
-            ('echo "/a b/twinlog"  failover x --notify', 'failover', DONE),
-            ('echo twinlog --control /x failover --notify', 'failover', DONE),
-            ('o=--notify; echo twinlog failover $o', 'failover', DONE),
-            ('echo twinlog failover has happened', 'command', FAILED)):
+    for command, status in (
+            ('echo twinlog failover --notify', DONE),
+            ('echo "/a b/twinlog"  failover x --notify', DONE),
+            ('echo twinlog --control /x failover --notify', DONE),
+            ('o=--notify; echo twinlog failover $o', DONE),
+            ('echo twinlog failover has happened', FAILED)):
         a = Site(takeover='off', notify=command).a
         a.program('twinlog-unit', 'failover', a.config, expect=status)
-        equal(a.node.start().get('parameters')['notify'], word, command)
 
 
 def with_disks(disks):

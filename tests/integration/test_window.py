@@ -140,12 +140,12 @@ def test_peer_is_lost():
 
 
 def test_writes_fail():
-    both, client, _ = expiring_window(arbiter=False)
+    both, client, _ = expiring_window(arbiter=False, on_partner_loss='error')
     answers(client, WRITES, [errno.EIO])
 
 
 def test_node_stops():
-    both, client, _ = full_window()
+    both, client, _ = full_window(arbiter=False, on_partner_loss='error')
     both.undeafen(both.b)
     both.a.terminate()
     answers(client, WRITES, [0, errno.ESHUTDOWN])

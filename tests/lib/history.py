@@ -13,7 +13,7 @@ import struct
 
 import nbd
 
-from lib.pair import BLOCK, MIB, Failure, check, either_socket
+from lib.pair import BLOCK, MIB, Failure, check, either_socket, hang_up
 
 ZEROES = bytes(BLOCK)
 EXTENT = 512  # blocks that are asked about at once: more than 1 MiB
@@ -277,6 +277,13 @@ class Client:
         if self.alive():
             self.drain()
             self.handle.shutdown()
+
+    def abandon(self):
+        """Leave a node that may answer no more.  What is in flight has failed.
+        """
+        if self.alive():
+            hang_up(self.handle)
+            self.work(lambda: not self.alive(), refill=False)
 
 
 class Bulk(Client):

@@ -95,6 +95,12 @@ def new_client():
     return client
 
 
+def hang_up(client):
+    """Close its connection, without waiting for the replies."""
+    with socket.socket(fileno=os.dup(client.aio_get_fd())) as end:
+        end.shutdown(socket.SHUT_RDWR)
+
+
 def expect_error(function, number, what):
     """FUNCTION of libnbd fails with this errno value."""
     try:
@@ -105,6 +111,36 @@ def expect_error(function, number, what):
               f' {errno.errorcode[number]}')
         return
     raise Failure(f'{what}: succeeded, expected {errno.errorcode[number]}')
+
+
+class Waiting:
+    """A write of one block by CLIENT that cannot end yet."""
+
+    def __init__(self, client, letter=b'w', offset=0):
+        self.client, self.results = client, []
+        client.aio_pwrite(nbd.Buffer.from_bytearray(bytearray(letter * 4096)),
+                          offset, self.done)
+
+    def done(self, error):
+        self.results.append(getattr(error, 'value', error))
+        return 1
+
+    def has_ended(self):
+        with contextlib.suppress(nbd.Error):  # the callback has the result
+            self.client.poll(10)
+        return bool(self.results)
+
+    def lasts(self, seconds):
+        """It gets no reply, and its connection stays open."""
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            check(not self.has_ended(),
+                  f'a write that must wait ended with {self.results}')
+        return self
+
+    def ends(self, error=0):
+        wait_for(self.has_ended, 'the write ends', 20)
+        equal(self.results, [error], 'result of the write')
 
 
 class Node:

@@ -24,8 +24,8 @@ from lib.harness import (  # noqa: F401
     free_port, main, make_directory, nodes_directory, pause, run, show_logs,
     stop_at_end, twin_of)
 from lib.nodes import (  # noqa: F401
-    DONE, FAILED, PLUGIN, REFUSED, TIMED_OUT, UNREACHABLE, USAGE, Node,
-    either_socket, environment, expect_error, nbd, new_client)
+    DONE, FAILED, PLUGIN, REFUSED, TIMED_OUT, UNREACHABLE, USAGE, Node, Waiting,
+    either_socket, environment, expect_error, hang_up, nbd, new_client)
 
 ARBITER_SOURCE = os.path.join(SOURCE, 'scripts/twinlog-arbiter-file')
 ARBITER = confine.public(ARBITER_SOURCE)
@@ -47,6 +47,14 @@ def patient(seconds):
         return seconds
     print(f'  a deadline of {longer} s: this machine is busy', flush=True)
     return longer
+
+
+def in_time(arbiter):
+    """Parameters with which a request ends in time after the loss of the peer:
+    by the ARBITER's decision, or else with an error.
+    """
+    return {'arbiter': True} if arbiter \
+        else {'arbiter': False, 'on_partner_loss': 'error'}
 
 
 def make_psk(directory, *users):

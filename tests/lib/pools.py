@@ -32,7 +32,10 @@ esac
 # twinlog-COMMAND is run first.
 TWINLOG = '''#!/bin/sh
 [ ! -e "{directory}/twinlog-$3" ] || . "{directory}/twinlog-$3"
-case $3 in attach | detach) exit 0 ;; esac
+case $3 in
+  attach) mkdir -p "$(dirname {device})" && : >>{device}; exit ;;
+  detach) exit 0 ;;
+esac
 exec {twinlog} "$@"
 '''
 
@@ -46,8 +49,8 @@ class Machine:
         self.device = f'{self.directory}/dev/disk/by-id/twinlog-slog0'
         for name in ('zpool', 'zfs', 'share'):
             self.write(f'bin/{name}', PROGRAM.format(directory=self.directory))
-        self.write('bin/twinlog', TWINLOG.format(directory=self.directory,
-                                                 twinlog=pair.TWINLOG))
+        self.write('bin/twinlog', TWINLOG.format(
+            directory=self.directory, device=self.device, twinlog=pair.TWINLOG))
 
     def write(self, name, text):
         path = os.path.join(self.directory, name)

@@ -148,6 +148,7 @@ class Roamer(threading.Thread):
         self.next_try = 0.0
         self.frozen = {}  # node: since when it runs again, on our clock
         self.asked = None  # a node for which there are to be more requests
+        self.stranded = None
         self.working = True
         self.quiet = threading.Event()
         self.ended = False
@@ -155,8 +156,6 @@ class Roamer(threading.Thread):
         self.completed = self.failed = 0
         self.longest = 0.0  # the longest time to an answer
         self.longest_wait = 0.0  # of it where nothing had work to do
-        self.bound = float('inf')  # that it should have
-        self.overdue = 0  # answers beyond it
         self.last = time.monotonic()  # the last success
         self.longest_pause = 0.0  # between two of them
         self.start()
@@ -185,10 +184,14 @@ class Roamer(threading.Thread):
         self.quiet.clear()
         self.working = False
 
-    def hold(self, seconds=10.0):
-        """... and wait until all have ended."""
+    def hold(self, seconds=10.0, stranded=None):
+        """... and wait until all have ended.  Those at the node STRANDED are
+        given up: a primary that was superseded answers no more.
+        """
+        self.stranded = stranded
         self.rest()
         self.wait_for(self.quiet.is_set, 'all requests have ended', seconds)
+        self.stranded = None
 
     def release(self):
         self.last = time.monotonic()
@@ -243,7 +246,6 @@ class Roamer(threading.Thread):
                       for end, start, thawed in zip(now, began, since))
         self.longest = max(self.longest, took)
         self.longest_wait = max(self.longest_wait, wait)
-        self.overdue += wait > self.bound
         if failed:
             self.failed += 1
             return
@@ -282,6 +284,8 @@ class Roamer(threading.Thread):
             wait = 0 if self.current else 1
             while client.alive() and client.turn(False, wait):
                 wait = 0
+            if client.node is self.stranded:
+                client.abandon()
         self.left = [client for client in self.left
                      if client.alive() and (client.in_flight
                                             or client.frozen())]

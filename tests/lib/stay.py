@@ -5,9 +5,9 @@ still something to be made, starts what was killed, with its RAM or without,
 and waits for two copies; all of it under load.  At the end of the round both
 nodes hold the same, and what the client was told so far is judged.
 
-A request ends within the deadline, and where there is an arbiter within one
-second more (its grace); the client may hear of it TWINLOG_SLACK seconds later,
-not counting the time in which the machine was busy with this.
+With on-partner-loss=error, a request ends within the deadline; the client may
+hear of it TWINLOG_SLACK seconds later, not counting the time in which the
+machine was busy with this.  Otherwise it ends once its node serves again.
 """
 
 import collections
@@ -28,7 +28,6 @@ from lib.rounds import all_equal, check_history, same_stores
 
 BLOCKS = 2048
 DEADLINE = pair.patient(1.0)
-GRACE = 1.0  # that the arbiter is given
 SLACK = float(os.environ.get('TWINLOG_SLACK', '1'))  # until the client hears
 
 
@@ -42,7 +41,10 @@ class Stay:
         self.arbitrated = setup['arbiter']
         self.kept = setup.get('kept', False)
         self.automatic = setup.get('auto-promote', False)
+        self.fails = setup.get('error', False)
         parameters = {'deadline': DEADLINE}
+        if self.fails:
+            parameters['on_partner_loss'] = 'error'
         if self.kept:
             parameters['store'] = pair.make_directory('/dev/shm')
         if self.automatic:
@@ -57,7 +59,6 @@ class Stay:
         self.changes = 0  # of the primary
         self.record = Record(BLOCKS)
         self.client = Roamer(self.both, self.record, seed=seed)
-        self.client.bound = DEADLINE + 1
         self.counts = collections.Counter()
 
     @property
@@ -161,8 +162,8 @@ class Stay:
         self.kill_primary()
 
     def cut_off(self):
-        """For longer than the deadline: writes fail, and what both nodes have
-        is still read from the primary, before that one dies.
+        """For longer than the deadline: writes fail or wait, and what both
+        nodes have is still read from the primary, before that one dies.
         """
         self.both.dark()
         time.sleep(self.chance.uniform(1.2, 2.0) * DEADLINE)
@@ -366,7 +367,7 @@ class Stay:
         self.client.progress()
         # In half of the rounds nothing is written over what there is now.
         if self.chance.random() < 0.5:
-            self.client.hold()
+            self.client.hold(stranded=self.other)
             check_history(self.primary, self.record)
             self.client.release()
         self.two_copies()
@@ -380,14 +381,10 @@ class Stay:
     def setup(self):
         return ' '.join((['auto-promote'] if self.automatic else
                          ['arbiter'] if self.arbitrated else ['fenced'])
-                        + (['store'] if self.kept else []))
-
-    def limit(self):
-        """Within that a node answers every request."""
-        return DEADLINE + (GRACE if self.arbitrated else 0.0)
+                        + ['store'] * self.kept + ['error'] * self.fails)
 
     def at_rest(self):
-        self.client.hold()
+        self.client.hold(stranded=self.other)
         self.client.wait_for(lambda: all_equal(self.primary.status()),
                              'at rest')
         self.both.wait_complete(self.primary)
@@ -399,10 +396,10 @@ class Stay:
         self.record.judge()
         pair.check(not self.record.lost, f'{len(self.record.lost)} wrong: '
                    + '; '.join(self.record.lost[:5]))
-        limit = self.limit() + SLACK
-        pair.check(self.client.longest_wait <= limit, 'a request waited for'
-                   f' {self.client.longest_wait:.2f} s of at most'
-                   f' {limit:.2f}')
+        limit = DEADLINE + SLACK
+        pair.check(not self.fails or self.client.longest_wait <= limit,
+                   f'a request waited for {self.client.longest_wait:.2f} s of'
+                   f' at most {limit:.2f}')
         self.client.release()
 
     def show(self):
