@@ -341,23 +341,34 @@ tl_persist_end (struct tl_node *node)
   uv_timer_start (&persist->late, on_late, LEAVE_MS, 0);
 }
 
+/* Has the disk yet to answer the node's last write?  Until LATE, it may be that
+ * write which keeps the loop from ending.
+ */
+static bool
+is_writing (struct tl_node *node, bool late)
+{
+  bool ended, hangs;
+  int status;
+
+  tl_lock (node);
+  ended = node->loop_ended;
+  hangs = node->trouble[TL_AT_DISK][0];
+  tl_unlock (node);
+  if (!ended)
+    return hangs || !late;
+  return node->persist.child > 0 && tl_reap (node->persist.child, &status) == 0;
+}
+
+/* The saved copy is for the same disk, where no signal would end the wait. */
 void
 tl_persist_await (struct tl_node *node)
 {
   uint64_t until = tl_now () + LAST_SAVE;
-  bool ended;
-  int status;
+  bool late = false, told = false;
 
-  tl_lock (node);
-  while (!node->loop_ended && tl_wait_until (node, &node->changed, until))
-    ;
-  ended = node->loop_ended;
-  tl_unlock (node);
-  /* The saved copy is for the same disk, where no signal would end the wait. */
-  while (ended && node->persist.child > 0 &&
-         tl_reap (node->persist.child, &status) == 0) {
-    if (tl_now () >= until) {
-      until = UINT64_MAX;
+  for (; is_writing (node, late); late = tl_now () >= until) {
+    if (late && !told) {
+      told = true;
       tl_lock (node);
       tl_log_add (node, TL_WARNING,
                   "state=%s: waiting for its disk, to save the volume; SIGKILL "
