@@ -116,6 +116,22 @@ def test_required():
         spooled.holds(both.a, b'3')
 
 
+def test_both_stall():
+    """With spool-lag=0 alone, a crash loses no write even then."""
+    both = spooled.create(arbiter=False, spool_lag=0)
+    with faulty(*both.nodes, word='hang'):
+        write = pair.Waiting(both.a.connect(), b'2')
+        pair.wait_for(lambda: all(node.get('spool')['state'] == 'failed'
+                                  for node in both.nodes), 'both have failed')
+        write.lasts(both.a.get('deadline-seconds'))
+        spooled.crash(both)
+    both.start()
+    spooled.read_back(both.a)
+    # The state file no longer vouches for a spool that has failed.
+    both.a.twinlog('promote', 'slog0', '--force', expect=pair.DONE)
+    spooled.holds(both.a, b'1')
+
+
 def test_without_a_spool():
     both = pair.Pair().create()
     for state in ('Spooled', 'peer:Spooled'):
@@ -125,4 +141,5 @@ def test_without_a_spool():
 if __name__ == '__main__':
     preload()
     pair.main(test_rolling_restart, test_scripts_wait, test_ram_only,
-              test_hangs_while_filling, test_required, test_without_a_spool)
+              test_hangs_while_filling, test_required, test_both_stall,
+              test_without_a_spool)

@@ -84,8 +84,8 @@ def test_all_or_nothing():
                 ({'peer': f'127.0.0.1:{port}'}, ['own address']),
                 ({'listen': f'127.0.0.1:{taken.getsockname()[1]}'}, ['in use']),
                 ({'spool': a.path('log'), 'spool_lag': 1}, ['spool=']),
-                ({'spool': '/etc/twinlog-test.spool'}, ['systemctl reload']
-                 if a.confined else None),
+                ({'spool': '/etc/twinlog-test.spool', 'spool_lag': 1},
+                 ['systemctl reload'] if a.confined else None),
                 ({'tls_psk': a.path('none')}, ['No such file'])):
             if not words:
                 continue

@@ -17,7 +17,7 @@ from lib.shutdown import BOUND, gone
 
 def ends(node, bound=BOUND):
     end = Duration()
-    node.terminate()
+    node.terminate(max(10, bound))
     end.end().at_most(bound, 'the end')
     pair.check(not os.path.exists(node.control),
                'the control socket is still there')
@@ -196,7 +196,8 @@ def test_log_is_stuck():
         client = both.a.connect()
         both.b.pause()
         blocked_writes(client)
-        ends(both.a, 5.0)  # 1.5 s, where the machine is not busy
+        # Before it saves its copy, it gives its event loop 10 s to end.
+        ends(both.a, 15.0)
 
 
 def test_daemonised():

@@ -1,5 +1,5 @@
-"""The disk of a spool hangs: the volume goes on in RAM, says so, and the spool
-counts again once the disk answers.
+"""The disk of a spool with a lag hangs: the volume goes on in RAM, says so, and
+the spool counts again once the disk answers.
 """
 
 import os
@@ -10,7 +10,7 @@ from lib.duration import Duration
 
 
 def test_hangs():
-    both = spooled.make()
+    both = spooled.make(spool_lag=1)
     with new_disk() as disk:
         node = both.a
         node.parameters['spool'] = os.path.join(disk, 'spool')

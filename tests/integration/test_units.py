@@ -107,7 +107,7 @@ def test_not_exported():
     node = pair.Pair().a.start()
     node.twinlog('create', '--alone', expect=DONE)
     a = Follower(node, state=0).follow()
-    a.says('run twinlog failover slog0 --fenced --pool tank')
+    a.says('run twinlog failover slog0 --fenced')
     pair.equal(a.told('import'), 0, 'imports')
     a = Follower(node, txg=0).follow()
     a.says('this machine serves')
