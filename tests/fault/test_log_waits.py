@@ -3,12 +3,14 @@ a request gets neither an error nor a closed connection.
 """
 
 import errno
+import itertools
 import json
+import signal
 import subprocess
 import time
 
 from lib import busy, pair, spooled
-from lib.pair import DONE, contains, equal
+from lib.pair import DONE, check, contains, equal
 from lib.spool_faults import faulty, preload
 
 DEADLINE = 1
@@ -145,6 +147,21 @@ def test_node_stops():
     writers.end_with(errno.ENOTCONN)
 
 
+def test_signal_under_load():
+    """nbdkit itself would fail the next request on its socket."""
+    both, writers = create('freeze')
+    client = writers.clients[0]
+    try:
+        for number in itertools.count():
+            client.pwrite(b'w' * pair.BLOCK, 0)
+            if number == 10:
+                both.a.signal(signal.SIGTERM)
+    except pair.nbd.Error as error:
+        check(client.aio_is_dead() or client.aio_is_closed(),
+              f'a request has failed with a reply: {error}')
+    equal(both.a.wait_end(), 0, 'exit status')
+
+
 def test_failed_spool():
     both, writers = create('freeze', spool=True)
     for node in both.nodes:
@@ -183,4 +200,4 @@ if __name__ == '__main__':
     pair.main(test_lost_peer, test_typed_error, test_reload, test_superseded,
               test_paused_with_a_required_spool,
               test_client_leaves_a_full_queue, test_node_stops,
-              test_failed_spool, test_check)
+              test_signal_under_load, test_failed_spool, test_check)
