@@ -1,6 +1,6 @@
 /* Both machines go off, at once or one after the other, by a power cut or told
  * to stop; and who brings the service back afterwards.  Only where there are
- * spools: without one all is lost.
+ * spools or saved copies, or operators who accept that all is lost.
  */
 #include "sim.h"
 
@@ -41,6 +41,13 @@ blackout_strikes (struct sim *sim, struct node *node, bool stop)
             node->life);
 }
 
+static bool
+accepts_losses (const struct sim *sim)
+{
+  return !sim->with_arbiter && !sim->forks && !sim->snapshots.wanted &&
+         sim->seed % 3 == 0;
+}
+
 /* Now and then. */
 void
 blackout_turn (struct sim *sim)
@@ -49,7 +56,8 @@ blackout_turn (struct sim *sim)
   struct node *first, *second;
   bool stop;
 
-  if (!sim->spools.wanted || !sim->schedule.created || !rng_percent (rng, 4))
+  if (!(sim->spools.wanted || accepts_losses (sim)) || !sim->schedule.created ||
+      !rng_percent (rng, 4))
     return;
   first = &sim->nodes[rng_below (rng, NODES)];
   second = node_other (sim, first);
@@ -86,6 +94,28 @@ is_candidate (struct sim *sim, struct node *node)
          node->status.restored_counts;
 }
 
+/* W13 without an arbiter.  The operators give --accept-loss without a look at
+ * the data, and often on both nodes at once.
+ */
+static void
+accept_loss (struct sim *sim)
+{
+  struct rng *rng = &sim->spools.rng;
+
+  if (!accepts_losses (sim) || !sim->schedule.created || rng_percent (rng, 60))
+    return;
+  for (struct node *node = sim->nodes; node < sim->nodes + NODES; node++) {
+    const struct node *other = node_other (sim, node);
+    /* Nothing is left of a machine that is off for good. */
+    bool gone = !other->store && !sim->spools.wanted;
+
+    if (node->alive && !node_member (node) && rng_percent (rng, 70))
+      operators_send (sim, node, TL_CMD_PROMOTE,
+                      TL_ACCEPT_LOSS | (gone ? TL_FENCED : 0),
+                      rng_below (rng, 2 * sim->network.delay_max));
+  }
+}
+
 /* An operator looks at the status of both nodes.  Where none serves, and none
  * has the data in its RAM, one is to go on with what its spool held: not always
  * the better one.
@@ -97,6 +127,7 @@ blackout_manage (struct sim *sim)
   struct node *node, *other;
   unsigned flags = TL_RESTORED;
 
+  accept_loss (sim);
   if (!sim->spools.wanted || sim->violated || rng_percent (rng, 60))
     return;
   node = &sim->nodes[rng_below (rng, NODES)];

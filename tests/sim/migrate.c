@@ -61,7 +61,9 @@ migrate_edit (struct sim *sim, struct node *node)
   file->place = (unsigned)rng_below (rng, PLACES);
   file->core.arbiter = file->place != 0;
   file->route = file->core.arbiter && !file->route;
-  file->core.policy = file->core.arbiter ? sim->policy : TL_POLICY_ERROR;
+  file->core.policy = file->core.arbiter || sim->policy != TL_POLICY_ARBITER
+                          ? sim->policy
+                          : TL_POLICY_FREEZE;
   file->core.auto_promote = file->core.arbiter && sim->auto_promote;
   file->core.arbiter_timeout = file->core.arbiter ? sim->arbiter_timeout : 0;
 }

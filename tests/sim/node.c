@@ -166,7 +166,10 @@ node_stop (struct sim *sim, struct node *node)
 void
 node_gone (struct sim *sim, struct node *node)
 {
-  gone (sim, node, true, false);
+  /* Kept RAM is lost if the machine shuts down too. */
+  gone (sim, node, true,
+        sim->ram_kept && sim->spools.wanted &&
+            rng_percent (&sim->spools.rng, 60));
 }
 
 /* The process dies in the middle of this step: some of what it was to do is

@@ -296,23 +296,48 @@ oracle_check_claims (struct sim *sim)
   }
 }
 
-/* G4: no request may be overdue.  Where the arbiter is asked what to do about a
- * lost partner, its answer may take its own time and 0.9 s more.  The later
- * part of a request has what is left of the time of the whole, and 50 ms at
- * least.
+static bool
+may_wait (const struct node *node)
+{
+  return node->uses.core.policy != TL_POLICY_ERROR ||
+         node->uses.core.spool_freezes;
+}
+
+/* T11.  The status is costly, and a young request cannot be overdue. */
+static void
+note_hold (struct sim *sim, struct node *node)
+{
+  bool held = node->holds;
+
+  node->holds = may_wait (node) && node->first &&
+                sim->now >= node->first->invoked + 20 * MS &&
+                (node->storing || node_status (sim, node)->suspended);
+  if (held || node->holds)
+    node->held_at = sim->now;
+}
+
+/* G4: no request may be overdue.  With error, the later part of a request has
+ * what is left of the time of the whole, and 50 ms at least.
+ *
+ * Otherwise no limit is promised, but a long wait needs a reason: the volume is
+ * suspended, or the state file is being written.  Without one, a request waits
+ * at most for its blocks' resync, a spool, the peer and the arbiter.
  */
 static void
 check_deadline (struct sim *sim, struct node *node)
 {
-  uint64_t limit = sim->deadline;
+  uint64_t limit = sim->deadline, paused;
 
-  if (sim->policy != TL_POLICY_ERROR || sim->spools.freezes)
-    return;
+  note_hold (sim, node);
+  paused =
+      node->held_at > node->frozen_until ? node->held_at : node->frozen_until;
+  if (may_wait (node))
+    limit = 3 * limit + sim->arbiter_timeout + 900 * MS;
   for (struct op *op = node->first; op; op = op->next) {
     uint64_t from = op->invoked, by = op->began + limit;
 
-    if (node->frozen_until > op->invoked) {
-      from = node->frozen_until;
+    if (paused > op->invoked || may_wait (node)) {
+      from = paused > from ? paused : from;
       by = from + limit;
     }
     if (op->request.began != 0)

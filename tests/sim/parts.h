@@ -172,10 +172,12 @@ struct node {
   bool counts;         /* it had the data then, or was told a view since */
   uint64_t connected_view; /* id of the last view that the peer shared */
   struct op *first, *last;
-  bool forcing; /* it said that it is promoted by force */
-  int history;  /* where its last step left it: history.c */
-  bool admits;  /* clients, when last asked */
-  bool acked;   /* its last step began with an acknowledgement of the peer */
+  bool holds;       /* its requests have a reason to wait (T11) */
+  uint64_t held_at; /* when that was last so */
+  bool forcing;     /* it said that it is promoted by force */
+  int history;      /* where its last step left it: history.c */
+  bool admits;      /* clients, when last asked */
+  bool acked; /* its last step began with an acknowledgement of the peer */
   bool status_valid;
   struct tl_status status;
 };

@@ -162,6 +162,41 @@ restored_switched (struct sim *sim, struct node *node)
                  node->name);
 }
 
+/* W13 without an arbiter: may NODE be promoted without a valid copy? */
+bool
+restored_accepts_loss (struct sim *sim, struct node *node)
+{
+  return sim->spools.of[node->index].consent && !sim->with_arbiter &&
+         !sim->forks && !node_member (node) &&
+         !node_status (sim, node)->restored_counts;
+}
+
+/* Such a NODE stores VIEW with itself
+ * as the only member.  No earlier write is asked for any more.
+ */
+static void
+loss_accepted (struct sim *sim, struct node *node, const struct tl_view *view)
+{
+  struct node *other = node_other (sim, node);
+  struct history *history = history_of (sim, node);
+  const struct tl_view *newest = schedule_newest (sim);
+
+  sim_count (sim, T_PLAIN_LOSSES);
+  if (node_primary (sim, other) || blackout_survived (sim, other, newest) ||
+      (other->store && node_member (other) &&
+       other->record.view.id == newest->id))
+    sim_violate (sim, "W13: %s accepts a loss, and %s has the data", node->name,
+                 other->name);
+  if (view->number <= newest->number || view->number <= sim->oracle.era) {
+    sim_count (sim, T_UNORDERED);
+    sim->schedule.stage = HEAL_DONE;
+  }
+  for (uint32_t i = 0; i < sim->oracle.n; i++)
+    sim->oracle.versions[i].known = 0;
+  memset (history->floor, 0, sizeof history->floor);
+  memset (history->base, 0, sizeof history->base);
+}
+
 /* S5: NODE stores what makes it the only member, or asks for that.  Its spool
  * has everything, and says so; unless it is left out.
  */
@@ -175,6 +210,9 @@ restored_parts (struct sim *sim, struct node *node)
       next->proposal.number != 0 ? &next->proposal : &next->view;
   const struct tl_view *view;
 
+  if (wanted->id != node->record.view.id && wanted->n_members == 1 &&
+      tl_view_has (wanted, node->name) && restored_accepts_loss (sim, node))
+    loss_accepted (sim, node, wanted);
   if (next->proposal.number != node->record.proposal.number
           ? next->proposal.number != 0
           : next->incarnation == node->incarnation)

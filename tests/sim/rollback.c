@@ -84,7 +84,7 @@ rollback_chosen (struct sim *sim, struct node *node)
   const struct tl_moment *theirs = &durable (sim, other)->moment;
 
   if (!sim->spools.of[node->index].restored || !durable (sim, node)->put_back ||
-      sim->forks)
+      sim->forks || restored_accepts_loss (sim, node))
     return;
   if (!rollback_hidden (sim, node))
     sim_violate (sim, "S10: %s takes a spool that its checkpoint file outdates",

@@ -31,11 +31,16 @@ spool_reset (struct sim *sim)
   static const uint64_t delays[] = {300, 3 * MS, 15 * MS};
   struct spools *spools = &sim->spools;
   struct rng *rng = &spools->rng;
+  bool saves =
+      !sim->machines.wanted && !sim->reloads.wanted && sim->seed % 4 == 1;
 
   rng_seed (rng, sim->seed ^ UINT64_C (0x5b001));
   spools->wanted =
-      !sim->ram_kept && sim->policy != TL_POLICY_CONTINUE &&
-      rng_percent (rng, sim->machines.wanted && sim->reloads.wanted ? 90 : 35);
+      (saves ? !sim->snapshots.wanted
+             : !sim->ram_kept && sim->policy != TL_POLICY_CONTINUE) &&
+      rng_percent (rng, saves                                         ? 70
+                        : sim->machines.wanted && sim->reloads.wanted ? 90
+                                                                      : 35);
   spools->freezes = false;
   memset (spools->from, 0, sizeof spools->from);
   memset (spools->to, 0, sizeof spools->to);
@@ -75,10 +80,14 @@ spool_reset (struct sim *sim)
     spools->backups = false;
     if (spools->required && rng_percent (rng, 70))
       spools->lag = 0;
-  } else if (sim->with_arbiter && !sim->reloads.wanted && sim->seed % 4 == 1)
+  } else if (saves) {
     save_instead (spools);
-  else if (rng_percent (rng, 15))
-    spools->of[rng_below (rng, NODES)].there = false;
+  } else if (rng_percent (rng, 15)) {
+    struct spool *lacks = &spools->of[rng_below (rng, NODES)];
+
+    lacks->there = false;
+    lacks->saves = !sim->reloads.wanted && !spools->backups;
+  }
 }
 
 /* ---- What it holds ---- */
@@ -301,7 +310,8 @@ spool_is_saved (const struct sim *sim, const struct node *node)
 
   return spool->saves && node->has_record &&
          tl_saved_is_current (spool->copies[spool->durable].moment.id,
-                              &node->record, NULL);
+                              &node->record,
+                              sim->ram_kept ? &node->kept : NULL);
 }
 
 /* The node starts: what the spool holds is read into its RAM. */
@@ -312,8 +322,11 @@ spool_start (struct sim *sim, struct node *node)
   struct rng *rng = &sim->spools.rng;
   uint64_t time = 20 * MS;
 
-  if (!spool->there && !spool_is_saved (sim, node))
+  if (!spool->there && !spool_is_saved (sim, node)) {
+    if (sim->ram_kept) /* its incarnation is written to again */
+      spool->copies[spool->durable].moment.id = 0;
     return;
+  }
   spool->reading = true;
   spool->has_failed = spool->took_filling = spool->resyncing = false;
   if (rng_percent (rng, 10))

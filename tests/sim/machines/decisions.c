@@ -122,6 +122,12 @@ count (struct sim *sim, struct tl_decision next)
     sim_count (sim, T_POWER_OFFS_WITHHELD);
   if (next.step == TL_STEP_GIVE_BACK || next.step == TL_STEP_HOLD)
     sim_count (sim, next.step == TL_STEP_HOLD ? T_HOLDS : T_GIVE_BACKS);
+  if (next.reason == TL_BECAUSE_PEER_HAS_POOL)
+    sim_count (sim, T_PEER_HAS_POOL);
+  if (next.step == TL_STEP_IMPORT_FORCED && !sim->takeover &&
+      self.process->options.program == PROGRAM_FAILOVER &&
+      !self.process->options.fenced && !self.process->options.fence)
+    sim_count (sim, T_PEER_LACKS_POOL);
   if (next.step != TL_STEP_MOVE)
     return;
   sim->machines.moves++;

@@ -23,6 +23,7 @@ fork_copy (const void *state)
   start->input.data = heap_copy (start->input.data, start->input.size);
   json_incref (a->node.own.json);
   json_incref (a->node.peer.json);
+  json_incref (a->node.peer_pools);
   a->required.list = json_copy (a->required.list);
   return start;
 }

@@ -141,6 +141,7 @@ bool units_are_idle (const struct machine *machine);
 
 /* reports.c: the nodes hold the agents' reports, and judge them */
 void reports_put (struct sim *sim, struct machine *machine, json_t *report);
+void reports_tell_usage (struct sim *sim, struct machine *machine);
 void reports_tick (struct sim *sim, struct machine *machine);
 void reports_arrive (struct sim *sim, struct machine *machine);
 /* Complete STATUS, which has its facts.  True if the verdict is "ready". */
@@ -232,6 +233,7 @@ void storm_silence (struct sim *sim, int machine, uint64_t until);
 void typed_move (struct sim *sim, struct machine *machine);
 void typed_take (struct sim *sim, struct machine *machine);
 void typed_rehearse (struct sim *sim, struct machine *machine);
+bool typed_needs_fence (struct sim *sim, const struct machine *machine);
 void typed_failover (struct sim *sim, struct machine *machine);
 void typed_switch_over (struct sim *sim, struct machine *machine);
 void typed_failover_with (struct sim *sim, struct machine *machine,

@@ -64,6 +64,45 @@ as_earlier_release (json_t *report)
   return old;
 }
 
+/* F10.  Once a second the node looks at its kernel's pools, and tells its peer.
+ * Some nodes cannot see them, and an earlier release tells nothing.
+ */
+void
+reports_tell_usage (struct sim *sim, struct machine *machine)
+{
+  struct usage *told = &systems[!machine->index].peer_usage;
+  struct node *from = node_of (sim, machine), *to = node_other (sim, from);
+
+  if (sim->machines.fence != TL_FENCE_OFF || sim->now < told->next_at ||
+      machine->earlier || !machine_runs (sim, machine) ||
+      !node_connected (sim, from) || !node_connected (sim, to) ||
+      from->session != to->session || from->frozen_until > sim->now ||
+      sim->network.down_until[machine->index] > sim->now)
+    return;
+  *told = (struct usage){
+      .life = to->life,
+      .connection = to->status.connections,
+      .next_at = sim->now + rng_between (&sim->rng, SECOND / 2, 2 * SECOND),
+      .known = !in_storm (sim) || rng_percent (&sim->rng, 90)};
+  for (unsigned p = 0; p < POOLS; p++)
+    told->has[p] = machine->imports[p].place != TL_POOL_AWAY;
+  told->has[0] |= machine->namesake_until > sim->now;
+}
+
+static void
+show_usage (struct sim *sim, struct node *node, struct node_status *status)
+{
+  const struct usage *told = &systems[node->index].peer_usage;
+
+  if (!told->known || !node_connected (sim, node) || told->life != node->life ||
+      told->connection != node->status.connections)
+    return;
+  status->peer_pools = json_array ();
+  for (unsigned p = 0; p < POOLS; p++)
+    if (told->has[p])
+      json_array_append_new (status->peer_pools, json_string (name_of (p)));
+}
+
 /* One report travels at a time, so they keep their order. */
 void
 reports_tick (struct sim *sim, struct machine *machine)
@@ -143,6 +182,7 @@ reports_show (struct sim *sim, const struct machine *machine,
   show (sim, node, &system->own, true, &status->own);
   show (sim, node, &system->peer, is_current (sim, node, &system->peer),
         &status->peer);
+  show_usage (sim, node, status);
   if (sim->machines.fence == TL_FENCE_OFF)
     return true;
   report_facts (&status->own, is->view, &pair.machines[0]);

@@ -244,7 +244,11 @@ operate (struct sim *sim)
     return;
   if (advice.step == TL_STEP_PROMOTE || advice.step == TL_STEP_POWER_OFF ||
       (node.role == TL_PRIMARY && !rounds_server (sim)))
-    typed_failover_with (sim, machine, TL_POWER_COMMAND);
+    typed_failover_with (sim, machine,
+                         typed_needs_fence (sim, machine) ||
+                                 rng_percent (&sim->rng, 30)
+                             ? TL_POWER_COMMAND
+                             : TL_POWER_UNTOLD);
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     if (peer->imports[p].suspended && node.copies == 2)
       machine_off (sim, peer, "is reset by the operator");
@@ -351,6 +355,7 @@ machines_tick (struct sim *sim)
   machines_reloads_tick (sim);
   for (unsigned m = 0; m < NODES; m++) {
     reports_tick (sim, &all->of[m]);
+    reports_tell_usage (sim, &all->of[m]);
     hangs_tick (sim, &all->of[m]);
     needed_tick (sim, &all->of[m]);
     if (guard_is_ailing (sim, &all->of[m]))

@@ -77,6 +77,14 @@ struct kept_report {
   struct tl_agent_report decoded; /* once it has been read */
 };
 
+/* The pools of the other machine's kernel, as its node last told them. */
+struct usage {
+  bool known, has[POOLS];
+  uint32_t life;       /* of the node that was told */
+  uint64_t connection; /* on which that came */
+  uint64_t next_at;
+};
+
 struct system {
   struct process processes[PROCESSES];
   struct process *watcher;
@@ -98,6 +106,7 @@ struct system {
   } connections[REQUESTS_MAX];
   struct kept_report own, peer, coming;
   uint64_t report_due;
+  struct usage peer_usage;
 };
 
 extern struct system systems[NODES];

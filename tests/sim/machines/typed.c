@@ -84,11 +84,21 @@ typed_failover_with (struct sim *sim, struct machine *machine,
   }
 }
 
+/* F10: would client/takeover/command.c ask for --fenced or --fence? */
+bool
+typed_needs_fence (struct sim *sim, const struct machine *machine)
+{
+  struct tl_node_facts node;
+
+  facts_of_node (sim, machine, &node);
+  return sim->machines.fence == TL_FENCE_OFF &&
+         (!node.connected || node.peer_role == TL_PRIMARY);
+}
+
 void
 typed_failover (struct sim *sim, struct machine *machine)
 {
-  bool plain =
-      sim->machines.fence != TL_FENCE_OFF && rng_percent (&sim->rng, 70);
+  bool plain = !typed_needs_fence (sim, machine) && rng_percent (&sim->rng, 70);
 
   typed_failover_with (sim, machine,
                        plain ? TL_POWER_UNTOLD

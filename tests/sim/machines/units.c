@@ -162,12 +162,12 @@ takes_command (const struct sim *sim, const struct machine *machine)
          count (machine, P_COMMAND) < COMMANDS_MAX;
 }
 
-/* Without takeover=, an operator names the pools. */
+/* Without takeover=, an operator may name the pools. */
 struct process *
 units_command (struct sim *sim, struct machine *machine, struct options options)
 {
   if (sim->machines.fence == TL_FENCE_OFF && options.program != PROGRAM_POOLS &&
-      !options.n_pools)
+      !options.n_pools && rng_percent (&sim->rng, 50))
     options.pools[options.n_pools++] =
         sim->machines.n_pools > 1 ? "tank, /data/home" : "tank";
   if (!takes_command (sim, machine))
