@@ -5,6 +5,7 @@
 #include "lib/byte.h"
 #include "wire.h"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -22,6 +23,7 @@ struct request {
 
 struct session {
   struct client *client;
+  struct slot *slot;
   int fd;
   bool structured; /* replies */
   bool failed;     /* a request did */
@@ -230,6 +232,28 @@ take_leave (struct session *session)
   return true;
 }
 
+/* T11: a node that has lost its role answers nothing, and its client must go.
+ */
+static bool
+is_stranded (const struct session *session)
+{
+  bool stranded = false;
+
+  while (!stranded &&
+         poll (&(struct pollfd){session->fd, POLLIN, 0}, 1, 100) == 0) {
+    struct tl_node *node = slot_enter (session->slot);
+    struct tl_status status;
+
+    if (!node)
+      continue;
+    tl_node_status (node, &status);
+    stranded = status.role != TL_PRIMARY &&
+               tl_node_withholds (node) == TL_WITHHELD_FOR_NOW;
+    slot_leave (session->slot);
+  }
+  return stranded;
+}
+
 /* Send and take until it is time to go.  False: the node has hung up. */
 static bool
 work (struct session *session)
@@ -249,6 +273,8 @@ work (struct session *session)
         session->large = session->depth;
     } else if (!session->under_way) {
       pause_ms (1);
+    } else if (is_stranded (session)) {
+      return true;
     } else if (!wire_answer (session->fd, &answer) ||
                !finish (session, &answer)) {
       return false;
@@ -263,7 +289,7 @@ work (struct session *session)
 }
 
 static void
-serve (struct client *client, int fd, bool structured)
+serve (struct client *client, struct slot *slot, int fd, bool structured)
 {
   struct session *session = calloc (1, sizeof *session);
   struct rng *rng = &client->rng;
@@ -271,6 +297,7 @@ serve (struct client *client, int fd, bool structured)
   if (!session)
     abort ();
   session->client = client;
+  session->slot = slot;
   session->fd = fd;
   session->structured = structured;
   session->depth =
@@ -300,7 +327,7 @@ nbd_visit (struct client *client, struct slot *slot)
   if (fd != -1 && wire_shake (fd, structured, stay)) {
     inside_since (slot, begin);
     atomic_store (&client->since, 0);
-    serve (client, fd, structured);
+    serve (client, slot, fd, structured);
   } else if (fd != -1)
     close (fd);
   atomic_store (&client->since, 0);

@@ -66,7 +66,9 @@ slot_open (struct slot *slot, bool kept)
       .store = kept && !test->spool && !test->bulk ? slot->store : NULL,
       .spool = test->spool ? slot->spool : NULL,
       .spool_lag = test->seed % 3 * 4000, /* many moments; 0: written through */
-      .policy = test->arbiter ? TL_POLICY_ARBITER : TL_POLICY_ERROR,
+      .policy = test->arbiter         ? TL_POLICY_ARBITER
+                : test->seed % 4 == 3 ? TL_POLICY_ERROR
+                                      : TL_POLICY_FREEZE,
       .arbiter = test->arbiter ? test->arbiter_command : NULL,
       .deadline = DEADLINE,
       /* Now and then only one node has it. */

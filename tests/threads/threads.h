@@ -215,7 +215,7 @@ uint64_t now_us (void);
 struct test {
   uint64_t seed;
   double seconds;
-  bool arbiter; /* policy arbiter, else error */
+  bool arbiter; /* policy arbiter, else freeze or error */
   bool spool;   /* each node has one, and no RAM that outlives it */
   bool bulk;    /* mostly one client, whose large writes go in place */
   const char *directory;
