@@ -156,6 +156,8 @@ node_stop (struct sim *sim, struct node *node)
   if (node->first)
     sim_violate (sim, "%s stops and leaves %s waiting", node->name,
                  sim_op_text (node->first));
+  if (rng_percent (&sim->rng, 50))
+    tl_core_bye_answered (node->core);
   /* Until the process has ended it answers. */
   if (rng_percent (&sim->rng, 50))
     node_gone (sim, node);

@@ -341,6 +341,9 @@ void tl_core_spool_progress (struct tl_core *core, uint64_t now);
 /* May other work go before the spool's, since nothing waits for that yet? */
 bool tl_core_spool_has_time (const struct tl_core *core, uint64_t now);
 
+/* S14: the peer has read all that this node sent, and closed the connection. */
+void tl_core_bye_answered (struct tl_core *core);
+
 /* S14, after TL_EV_STOP: may the store have to be saved?  And has it, as
  * MOMENT, now that the state file has STORED?
  */

@@ -7,13 +7,20 @@
  */
 #include "internal.h"
 
+void
+tl_core_bye_answered (struct tl_core *c)
+{
+  c->bye_answered = c->stopped;
+}
+
 /* A member's RAM, or a checkpoint that may just have become that.  A peer that
- * serves removes this node from the view, and saves its own copy.
+ * serves removes this node from the view, and saves its own copy; but a silent
+ * one may have died less than a deadline ago.
  */
 bool
 tl_core_may_save (const struct tl_core *c)
 {
-  return c->stopped && !c->left_a_primary &&
+  return c->stopped && !(c->left_a_primary && c->bye_answered) &&
          (is_member (c) || (restored_counts (c) && c->spool.found.closed));
 }
 

@@ -154,6 +154,7 @@ struct tl_core {
   uint64_t changed;
   bool started, stopped;
   bool left_a_primary; /* it stopped while its peer served */
+  bool bye_answered;   /* ... which was still alive then */
   bool own_spool;      /* config.spool, once config.saved is over */
   bool standalone;     /* split brain: an operator decides */
   bool demoted;        /* by an operator: it does not resume by itself */

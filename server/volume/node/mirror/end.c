@@ -138,6 +138,12 @@ tl_conn_discard (struct tl_conn *conn)
 
   for (unsigned i = 0; i < 4; i++) {
     n = recv (conn->transport.fd, conn->buffer, TL_RECEIVE_SIZE, MSG_DONTWAIT);
+    /* A process that ends with our last word unread resets the connection. */
+    if (n == 0) {
+      tl_lock (conn->node);
+      tl_core_bye_answered (conn->node->core);
+      tl_unlock (conn->node);
+    }
     if (n == 0 || (n == -1 && errno != EAGAIN && errno != EINTR)) {
       tl_conn_end (conn);
       return;

@@ -519,6 +519,8 @@ cluster_stop (struct cluster *c, unsigned i)
   struct node *n = &c->nodes[i];
 
   cluster_step (c, i, &event);
+  if (c->link && !c->hold_frames && c->nodes[!i].core)
+    tl_core_bye_answered (n->core);
   if (c->saves && tl_core_saves (n->core, &n->record, &n->saved.moment))
     memcpy (n->saved.bytes, n->bytes, SIZE);
   if (!c->saves && cut (c, i))

@@ -93,6 +93,17 @@ START_TEST (only_the_secondary_stops)
 }
 END_TEST
 
+/* The secondary stops before it has noticed the primary's death. */
+START_TEST (goodbye_is_not_answered)
+{
+  saving_pair (RAM_ONLY);
+  c.hold_frames = true;
+  cluster_stop (&c, 1);
+  ck_assert (has_saved (1));
+  cluster_free (&c);
+}
+END_TEST
+
 /* The peer has taken a write since, and crashed. */
 START_TEST (superseded)
 {
@@ -272,6 +283,7 @@ START_TEST (plain_pair_in_every_order)
 END_TEST
 
 UNIT_MAIN ("saved", plain_pair_in_every_order, every_order, needs_no_copy,
-           only_the_secondary_stops, superseded, used_once, kept_ram_first,
-           stopped_while_resuming, stopped_during_a_handover,
-           stopped_while_the_arbiter_is_asked, spool_follows_afterwards)
+           only_the_secondary_stops, goodbye_is_not_answered, superseded,
+           used_once, kept_ram_first, stopped_while_resuming,
+           stopped_during_a_handover, stopped_while_the_arbiter_is_asked,
+           spool_follows_afterwards)
