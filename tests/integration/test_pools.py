@@ -171,7 +171,9 @@ def test_suspended_before():
 def test_dead_log():
     """The pool was imported with another device than the one attached now."""
     a = Machine(lone_primary()).imported('tank')
-    a.fail_over('--pool', 'tank', expect=FAILED, says=['log device is dead'])
+    for _ in range(2):
+        a.fail_over('--pool', 'tank', expect=FAILED,
+                    says=['log device is dead'])
     pair.equal(shared(a), 0, 'shared')
 
 

@@ -34,7 +34,7 @@ TWINLOG = '''#!/bin/sh
 [ ! -e "{directory}/twinlog-$3" ] || . "{directory}/twinlog-$3"
 case $3 in
   attach) mkdir -p "$(dirname {device})" && : >>{device}; exit ;;
-  detach) exit 0 ;;
+  detach) rm -f {device}; exit ;;
 esac
 exec {twinlog} "$@"
 '''

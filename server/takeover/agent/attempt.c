@@ -199,6 +199,7 @@ struct tl_decision
 attempt (struct agent *a, enum tl_goal goal)
 {
   struct tl_decision decision;
+  bool log_is_dead = false;
 
   a->facts.task.goal = goal;
   carry_power (a);
@@ -225,12 +226,16 @@ attempt (struct agent *a, enum tl_goal goal)
     if (!step_is_permitted (a, decision) && !withhold (a, &decision))
       break;
     done = step (a, decision);
+    log_is_dead |= decision.reason == TL_BECAUSE_LOG_DEAD;
     if (decision.step == TL_STEP_POWER_OFF)
       carry_power (a);
     a->spent[decision.step] += machine_now () - began;
   }
   a->waits = decision.step == TL_STEP_WAIT;
   role_await_attach (a); /* it must not outlive the lock */
+  /* F10.  The next run would take the new device for the pool's. */
+  if (log_is_dead && !a->facts.progress.imported)
+    machine_detach ();
   return decision;
 }
 
