@@ -8,7 +8,7 @@ import re
 import signal
 
 from lib import agents, pair, spooled
-from lib.pair import DONE, FAILED, USAGE, check, contains, equal
+from lib.pair import DONE, FAILED, REFUSED, USAGE, check, contains, equal
 
 FAILOVER = 'on {}, run: twinlog failover slog0'
 
@@ -73,12 +73,32 @@ def test_secondary_stops():
     b.terminate()
     pair.Waiting(client, b'2').ends()
     shows(a, 'primary a, WITHOUT A STANDBY', 'start the node on b, .*')
-    check(not os.path.exists(f'{b.state}.saved'), 'b has saved its copy')
     b.start()
     both.wait_complete(a)
     a.kill()
     b.twinlog('promote', '--fenced', expect=DONE)
     spooled.holds(b, b'2')
+
+
+def test_goodbye():
+    """Only the primary's answer spares the secondary its saved copy."""
+    both = create()
+    a, b = both.nodes
+
+    def stops_unsaved():  # on a busy machine, the answer may be late
+        b.terminate()
+        saved = os.path.exists(f'{b.state}.saved')
+        b.start()
+        both.wait_complete(a)
+        return not saved
+    pair.wait_for(stops_unsaved, 'b stops without saving', 60)
+    a.pause()
+    b.terminate()
+    a.kill()
+    b.start()
+    a.start()
+    both.wait_complete(b)
+    spooled.holds(b, b'1')
 
 
 def secondary_first(both):
@@ -188,6 +208,18 @@ def test_peer_has_the_pool():
     check(b.has(), 'no import')
 
 
+def test_only_the_nodes_crash():
+    """The pool still has the writes, so there is no loss to accept."""
+    a, b = with_a_pool()
+    for machine in (a, b):
+        machine.node.kill()
+    for machine in (a, b):
+        boot(machine)
+    a.node.wait(connection_state='Connected')
+    contains(command(a, 'failover', '--accept-loss', expect=REFUSED),
+             ['still has the pool imported'], 'the refusal')
+
+
 def test_move():
     """One client stands for the device, which the stand-in does not attach."""
     a, b = with_a_pool()
@@ -205,5 +237,6 @@ def test_move():
 
 if __name__ == '__main__':
     pair.main(test_peer_is_killed, test_primary_is_killed, test_secondary_stops,
-              test_both_stop, test_failover, test_peer_has_rebooted,
-              test_peer_has_the_pool, test_move)
+              test_goodbye, test_both_stop, test_failover,
+              test_peer_has_rebooted, test_peer_has_the_pool,
+              test_only_the_nodes_crash, test_move)

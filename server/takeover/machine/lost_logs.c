@@ -60,6 +60,21 @@ only_device (const struct listing *all)
   return sure ? found : DEVICE_NONE;
 }
 
+/* If only the nodes have crashed, the rules must see the blocked pool. */
+static void
+add_imported (struct options *o)
+{
+  struct listing all;
+
+  machine_list (false, &all);
+  for (const struct listed_leaf *leaf = all.leaves; leaf < all.leaves + all.n;
+       leaf++)
+    if (leaf->class == VDEV_LOG &&
+        (leaf->on_volume || device_of (leaf) != DEVICE_NONE))
+      add_pool (o, leaf->pool);
+  listing_clear (&all);
+}
+
 void
 lost_logs_find (struct options *o)
 {
@@ -91,6 +106,8 @@ lost_logs_find (struct options *o)
     }
   }
   listing_clear (&all);
+  if (o->n_pools == 0)
+    add_imported (o);
 }
 
 /* 1: it is labelled now; 0: it has other content, which stays; -1 with errno.

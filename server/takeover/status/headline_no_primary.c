@@ -64,7 +64,10 @@ plain_without_primary (struct draft *d)
                 ? "only the spool has the writes"
                 : "the last acknowledged writes may be lost");
     draft_fail_over (d, d->here, " --accept-loss");
-  } else
+  } else if (d->facts->disk == TL_DISK_EMPTY &&
+             d->facts->peer_disk == TL_DISK_RESTORED)
+    ACTION (d, "follow the status on %s, which has the only copy", d->peer);
+  else
     repeat_advice (d);
 }
 
