@@ -154,7 +154,7 @@ def test_overtaken_while_late():
             pair.equal(history.acknowledged, acknowledged,
                        'acknowledged by the one that was overtaken')
             new.close()
-            client.drain()
+            client.abandon()
         else:
             pair.equal(answer.returncode, pair.REFUSED, 'promote')
             arbiter.good(both.a)

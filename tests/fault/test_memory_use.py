@@ -196,6 +196,10 @@ def test_no_allocation():
     """Of our code, at either node, in any request."""
     for parameters in ({}, {'arbiter': None}, {'compress': 'lz4'}):
         both, counts = start_counted(**parameters)
+        # The node reports its first client to the peer, outside any request.
+        first = both.a.connect()
+        pair.wait_for(lambda: (both.b.get('peer-usage') or {}).get('clients'),
+                      'the peer knows of the client')
         for size in (pair.BLOCK, 128 * pair.KIB):
             load = Load(both.a, size)
             load.carry_out(100)
@@ -217,6 +221,7 @@ def test_no_allocation():
             load.close()
         print(f'  compressed: {both.a.get("compress")["bytes-before"]} bytes',
               flush=True)
+        first.shutdown()
         both.stop()
 
 

@@ -1,7 +1,7 @@
 """A node that is suspended at one exact place.  A primary on a request's way,
 also between its last check and its answer, that wakes up after the other node
 was promoted: what it answers of the time before was so, what came to it since
-waits or fails, and nothing it says is stale.  A partner that is left behind
+waits, and nothing it says is stale.  A partner that is left behind
 meanwhile.  Either node while it agrees a view: one of them serves in the end,
 and never both.
 
@@ -127,14 +127,12 @@ def one_place(place, write, clock, own):
     requests = [early, Request(clients[1], 0), Request(clients[2], 0, b'9')]
     _, late_read, late_write = requests
     both.a.resume()
-    poll_until(requests, lambda: all(request.error is not None
-                                     for request in requests),
-               'all of them end', DEADLINE + 6)
-    if late_read.error == 0:
-        pair.equal(late_read.letter(), b'2', 'its first read')
-    pair.check(late_write.error != 0, 'it acknowledged its first write')
     both.a.wait(role='Secondary')
     both.wait_complete(both.b)
+    until = time.monotonic() + 0.1
+    poll_until(requests, lambda: time.monotonic() > until, 'its answers', 5)
+    pair.equal((late_read.error, late_write.error), (None, None),
+               'the results of its first read and write')
     if early.error == 0:
         pair.equal(seen if write else early.letter(), b'3' if write else b'1',
                    'what was answered of the time before')
@@ -142,7 +140,7 @@ def one_place(place, write, clock, own):
     pair.equal(bytes(new.pread(1, pair.BLOCK)), seen,
                'what was read after the promotion')
     both.stop()
-    return early.error, late_read.error
+    return early.error
 
 
 def test_at_each_place():
@@ -151,21 +149,20 @@ def test_at_each_place():
     for place in PLACES:
         for write, clock in itertools.product((False, True), repeat=2):
             own = pair.either_socket(chance)
-            early, late = one_place(place, write, clock, own)
+            early = one_place(place, write, clock, own)
             print(f'  {"own" if own else "nbdkit"} socket,'
                   f' {"write" if write else "read"}, {place},'
                   f' clock {"goes on" if clock else "stops"}: the one under'
-                  f' way {"failed" if early else "was answered"}, the first'
-                  f' read since {"failed" if late else "was not stale"}',
+                  f' way {"was answered" if early == 0 else "waits"}',
                   flush=True)
 
 
-def ends(client):
-    """What CLIENT has under way is answered."""
-    end = time.monotonic() + DEADLINE + 6
-    client.work(lambda: client.in_flight == 0 or time.monotonic() > end,
-                refill=False)
-    pair.equal(client.in_flight, 0, 'requests without an answer')
+def ends(client, node):
+    """CLIENT gets the answers of NODE, which steps down, and then leaves it."""
+    node.wait(role='Secondary')
+    end = time.monotonic() + 0.2
+    client.work(lambda: time.monotonic() > end, refill=False)
+    client.abandon()
 
 
 def whole(both, primary, client, history):
@@ -198,9 +195,9 @@ def test_under_load():
             late.issue()
         both.a.resume()
         for client in (early, late):
-            ends(client)
+            ends(client, both.a)
         whole(both, both.b, new, history)
-        print(f'  {place}: of {early.depth} under way {early.failed} failed,'
+        print(f'  {place}: of {early.depth} under way {early.failed} waited,'
               f' of {late.depth} since {late.failed}', flush=True)
         both.stop()
 
@@ -268,13 +265,14 @@ def test_primary_goes_on():
         for _ in range(late.depth):
             late.issue()
         both.a.resume()
-        ends(late)
         if count < AGREED:
+            ends(late, both.a)
             pair.equal(late.completed, 0, 'answered by a')
-            ends(old)
+            ends(old, both.a)
         else:
             work_until(client, lambda: not both.a.get('suspended'),
                        'a goes on')
+            late.drain()
         both.light()
         whole(both, primary, client, history)
         both.stop()
@@ -318,7 +316,7 @@ def test_promotion():
         if count >= AGREED:
             pair.equal(history.acknowledged, acknowledged,
                        'acknowledged while b was suspended')
-            ends(old)
+            ends(old, both.a)
             primary, client = both.b, Client(both.b, history, seed=1)
         both.light()
         whole(both, primary, client, history)

@@ -18,12 +18,12 @@ def test_not_exported():
     """The other machine only stands still, and has the pool."""
     site = plain('tank two').start()
     site.a.pause()
-    site.b.says("twinlog failover slog0 --fenced --pool 'tank two'")
+    site.b.says('twinlog failover slog0 --fenced')
     equal(site.b.told('zpool import'), 0, 'imports')
     site.b.run('move', '--take', '--pool', 'tank two', expect=pair.FAILED)
     equal(site.b.told('zpool import'), 0, 'imports')
     site.a.power_cut()
-    site.b.run('failover', '--fenced', '--pool', 'tank two')
+    site.b.run('failover', '--fenced')
     site.b.serves()
 
 
