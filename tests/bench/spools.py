@@ -50,11 +50,12 @@ def small_writes(node, seconds, depth, order='randwrite'):
 
 
 def make(spools, directory, size=SIZE):
-    """A pair; SPOOLS names the nodes that have one."""
+    """A pair; SPOOLS names the nodes that have one, with the lag of takeover=.
+    """
     both = pair.Pair(size=size, directory=pair.make_directory(directory))
     for node in both.nodes:
         if node.name in spools:
-            node.parameters['spool'] = node.path('spool')
+            node.parameters.update(spool=node.path('spool'), spool_lag=1)
     return both
 
 

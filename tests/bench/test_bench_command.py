@@ -262,7 +262,7 @@ def test_content():
 
 
 def test_write_fails():
-    both = pair.Pair(size='16M', arbiter=None, deadline=1).create()
+    both = pair.Pair(size='16M', deadline=1, **pair.in_time(False)).create()
     process = subprocess.Popen(
         [pair.TWINLOG, 'bench', '--uri', both.a.uri(), '--overwrite',
          '--seconds', '20'], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,

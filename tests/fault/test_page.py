@@ -200,8 +200,9 @@ def shows_edited(page, machine, node):
           'the latency axis')
     page.screenshot('edited')
 
-    for change in ({'survival-verdict': None},
-                   {'survival-verdict': 'no', 'survival-reason': 'split-brain'}):
+    for change in (
+            {'survival-verdict': None},
+            {'survival-verdict': 'no', 'survival-reason': 'split-brain'}):
         (machine.root / 'status').write_text(json.dumps([status | change]))
         page.shows('#both', 'the loss is unknown')
 
