@@ -273,7 +273,7 @@ def test_volumes():
             f'twinlog: well: {MARKUP}\ntwinlog: slow: odd \x1b'.encode()
             + b'\xff bytes\nof another nbdkit\ntwinlog: slow: the last\n')
 
-        page.shows('#volume-well', 'well: served by a')
+        page.shows('#volume-well', 'well: primary a')
         page.shows('#volume-well', 'Primary b: Connected Yes Off', 'attention')
         page.shows('#volume-slow', 'b: Resyncing', 'No Off')
         page.shows('#volume-stopped', 'No status', 'is nbdkit running?')

@@ -217,7 +217,7 @@ def crash_both(cluster):
 
 
 def test_cold_start():
-    cluster = Cluster().set_up()
+    cluster = Cluster(spool_lag=1).set_up()
     for machine in reversed(cluster.under_load()):
         machine.shut_down()
     cluster.boot()
@@ -243,7 +243,7 @@ def test_cold_start():
 
 
 def test_lossless():
-    cluster = Cluster(spool_lag=0, on_spool_failure='error').set_up()
+    cluster = Cluster().set_up()
     cluster.under_load()
     crash_both(cluster)
     cluster.settle()
