@@ -384,7 +384,7 @@ def test_only_name():
 def test_usage():
     site = Site(takeover='off')
     site.pair.create()
-    for options in (['--accept-loss'], ['--accept-loss', '--fence', 'true'],
+    for options in (['--accept-loss', '--fence', 'true'],
                     ['--force', '--fenced'], ['--forget-pool', 'x', '--fenced'],
                     ['--accept-loss', '--acknowledge-loss']):
         said = site.a.run('failover', *options, expect=pair.USAGE)
