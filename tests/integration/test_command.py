@@ -38,7 +38,7 @@ STATUS = {
     'arbiter-comparing': bool, 'arbiter-old-peer': bool, 'arbiter-seeding': str,
     'arbiter-reloaded-ns': (int, type(None)),
     'log-waits': bool, 'log-reason': str,
-    'nbd-client-device': (int, type(None)),
+    'nbd-client-device': (int, type(None)), 'nbd-client-connections': int,
     'ublk': str, 'peer-stopped': bool, 'handed-over': bool,
     'promotion': (dict, type(None)),
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,

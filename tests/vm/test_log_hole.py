@@ -106,6 +106,8 @@ def test_ways_out():
     lab = start()
     lab.a.run(PLAIN % storage.SOCKET + ' -connections 2')
     serve(lab.a, storage.DEVICE)
+    contains(storage.twinlog(lab.a, 'status --json'),
+             ['"nbd-client-connections": 2'], 'status')
     lab.cable('down')
     time.sleep(65)  # the kernel's 30 seconds for each connection
     contains(storage.twinlog(lab.a, 'status'), ['requests wait'], 'status')

@@ -71,8 +71,9 @@ look_for_node (struct tl_node_facts *node)
 static void
 find_device (const json_t *node, struct node_status *status)
 {
-  int plain = volume_status_of (node).plain_device;
-  char name[DEVICE_NAME_SIZE], queue[32];
+  struct volume_status volume = volume_status_of (node);
+  int plain = volume.plain_device;
+  char name[DEVICE_NAME_SIZE];
 
   here.plain_device = plain != -1;
   if (here.plain_device)
@@ -81,12 +82,8 @@ find_device (const json_t *node, struct node_status *status)
     device_name_path (here.options.volume, name);
   snprintf (here.log_device, sizeof here.log_device, "%s",
             host_path ("%s", name));
-  for (unsigned i = 1; here.plain_device && status->clients > 1; i++) {
-    snprintf (queue, sizeof queue, "mq/%u/cpu_list", i);
-    if (!device_get (plain, queue, name, sizeof name))
-      break;
-    status->clients--;
-  }
+  if (volume.plain_connections > 1)
+    status->clients -= volume.plain_connections - 1;
 }
 
 void

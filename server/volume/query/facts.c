@@ -175,6 +175,8 @@ read_device (const json_t *node, struct volume_status *s)
   s->log_waits = status_is_true (node, "log-waits");
   s->plain_device =
       json_is_integer (plain) ? (int)json_integer_value (plain) : -1;
+  s->plain_connections = (unsigned)json_integer_value (
+      json_object_get (node, "nbd-client-connections"));
   s->knows_ublk = json_object_get (node, "ublk") != NULL;
   s->knows_user_copy = json_object_get (json_object_get (node, "counters"),
                                         "writes-in-place") != NULL;

@@ -50,6 +50,7 @@ struct volume_status {
 
   bool log_waits;
   int plain_device; /* of a plain nbd-client; -1: none */
+  unsigned plain_connections;
   bool knows_ublk, ublk_serves, ublk_holds;
   bool knows_user_copy; /* it can serve a device with UBLK_F_USER_COPY */
 

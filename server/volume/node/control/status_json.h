@@ -53,6 +53,7 @@ struct tl_status_more {
   bool spool_volatile;
   enum tl_hold hold;
   int plain_device; /* N of nbd-client's /dev/nbdN, or -1 */
+  unsigned plain_connections;
   struct tl_node_facts facts;
   json_t *machine;              /* its last report, or NULL */
   uint64_t machine_age;         /* microseconds */

@@ -45,6 +45,8 @@ set_hold (json_t *node, const struct tl_status_more *more)
                        more->plain_device == -1
                            ? json_null ()
                            : json_integer (more->plain_device));
+  json_object_set_new (node, "nbd-client-connections",
+                       json_integer (more->plain_connections));
 }
 
 /* MACHINE with its age, or null. */

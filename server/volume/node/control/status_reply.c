@@ -37,7 +37,8 @@ gather (const struct tl_control_client *client, unsigned flags)
   more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
   more.arbiter_read_at = node->reload.arbiter_read_at;
   more.hold = tl_core_hold (node->core);
-  more.plain_device = node->plain.connections ? node->plain.index : -1;
+  more.plain_connections = tl_plain_connections (node);
+  more.plain_device = more.plain_connections ? node->plain.index : -1;
   more.now = tl_now ();
   more.nbd = node->nbd_file.path;
   tl_core_status (node->core, more.now, &status);

@@ -88,13 +88,16 @@ is_configured_by (int index, const struct tl_plain *client)
 }
 
 void
-tl_plain_begin (const struct tl_node *node, struct tl_plain *client)
+tl_plain_begin (struct tl_node *node, struct tl_plain *client)
 {
   DIR *devices = opendir ("/sys/block");
 
   for (int index; (index = next_device (node, devices)) != -1;)
     if (has_attribute (index, "pid"))
       client->before |= bit (index);
+  tl_lock (node);
+  LIST_INSERT_HEAD (&node->plain.clients, client, link);
+  tl_unlock (node);
 }
 
 /* The process is another one after the fork of nbd-client -nonetlink, and is
@@ -123,25 +126,24 @@ tl_plain_hold (struct tl_node *node, struct tl_plain *client, int index)
 {
   struct backend backend = backend_of (index);
   const char *failure = NULL;
-  bool waits, own;
+  bool waits, several, own;
 
   tl_lock (node);
   waits = tl_core_hold (node->core) != TL_FAILS_EXPLICIT;
+  several = node->clients > 1; /* sysfs does not show the connections */
   tl_unlock (node);
   if (waits)
     failure = tl_nbd_set_timeouts (index, *backend.text ? backend.text : NULL,
-                                   has_attribute (index, "mq/1") ? WEEKS : 0,
-                                   TL_NBD_FOR_EVER);
+                                   several ? WEEKS : 0, TL_NBD_FOR_EVER);
   /* The backend may appear last, but before the kernel takes a message. */
   if (has_agent (index))
     return;
   own = is_configured_by (index, client);
   tl_lock (node);
   client->refused |= failure != NULL;
-  if (own && !failure && !client->counted) {
-    client->counted = true;
+  if (own && !failure) {
     node->plain.index = index;
-    node->plain.connections++;
+    node->plain.pid = client->pid;
   }
   tl_unlock (node);
   if (failure)
@@ -152,10 +154,23 @@ tl_plain_hold (struct tl_node *node, struct tl_plain *client, int index)
                 index, failure, index, node->config.volume);
 }
 
-void
-tl_plain_end (struct tl_node *node, const struct tl_plain *client)
+unsigned
+tl_plain_connections (const struct tl_node *node)
 {
-  node->plain.connections -= client->counted;
+  const struct tl_plain *client;
+  unsigned n = 0;
+
+  LIST_FOREACH (client, &node->plain.clients, link)
+    n += node->plain.pid != 0 && client->pid == node->plain.pid;
+  return n;
+}
+
+void
+tl_plain_end (struct tl_node *node, struct tl_plain *client)
+{
+  LIST_REMOVE (client, link);
+  if (tl_plain_connections (node) == 0)
+    node->plain.pid = 0;
   if (client->refused)
     node->trouble[TL_AT_PLAIN][0] = '\0';
 }
