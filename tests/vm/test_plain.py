@@ -122,7 +122,7 @@ def kill_nbdkit(plain):
     said = plain.beta.run(plain.failover[0], may_fail=True)
     equal(said.status, 1, 'status of a failover beside a running alpha')
     contains(said.output.decode(), ['still has it imported'], 'its last line')
-    equal(takeover.pools(plain.beta), [], 'the pools of beta')
+    equal(takeover.pools(plain.beta), {}, 'the pools of beta')
 
 
 def is_io_flusher(machine, stat):
