@@ -54,10 +54,16 @@ node_start (struct sim *sim, struct node *node)
   node->halting = 0;
   ram_open (sim, node);
   reload_start (sim, node);
-  /* A start syncs the state directory.  Only a waiver depends on that (V3a). */
-  if (node->has_durable && node->record.incarnation == 0 &&
-      node->record.view.id == node->durable.view.id)
+  /* A start syncs the state directory.  Only a waiver (V3a), and a saved copy
+   * of kept RAM (S14), depend on that.
+   */
+  if (sim->ram_kept && sim->spools.wanted && node->has_record) {
     node->durable = node->record;
+    node->has_durable = true;
+  } else if (node->has_durable && node->record.incarnation == 0 &&
+             node->record.view.id == node->durable.view.id) {
+    node->durable = node->record;
+  }
 
   const struct tl_change *uses = &node->uses.core;
   struct tl_core_config config = {

@@ -195,6 +195,7 @@ loss_accepted (struct sim *sim, struct node *node, const struct tl_view *view)
     sim->oracle.versions[i].known = 0;
   memset (history->floor, 0, sizeof history->floor);
   memset (history->base, 0, sizeof history->base);
+  memset (history->ids, 0, sizeof history->ids);
 }
 
 /* S5: NODE stores what makes it the only member, or asks for that.  Its spool
