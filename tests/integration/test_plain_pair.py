@@ -208,6 +208,20 @@ def test_peer_has_the_pool():
     check(b.has(), 'no import')
 
 
+def test_peer_is_switched_off_later():
+    """The refused failover has promoted b, and a has joined it."""
+    a, b = with_a_pool()
+    a.node.kill()
+    boot(a)
+    b.node.wait(connection_state='Connected')
+    command(b, 'failover', expect=FAILED)
+    b.site.pair.wait_complete(b.node)
+    a.power_cut()
+    command(b, 'failover', '--fenced')
+    check(b.has(), 'no import')
+    pair.Waiting(b.node.connect(), b'2').ends()
+
+
 def test_only_the_nodes_crash():
     """The pool still has the writes, so there is no loss to accept."""
     a, b = with_a_pool()
@@ -239,4 +253,5 @@ if __name__ == '__main__':
     pair.main(test_peer_is_killed, test_primary_is_killed, test_secondary_stops,
               test_goodbye, test_both_stop, test_failover,
               test_peer_has_rebooted, test_peer_has_the_pool,
-              test_only_the_nodes_crash, test_move)
+              test_peer_is_switched_off_later, test_only_the_nodes_crash,
+              test_move)

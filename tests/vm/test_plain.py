@@ -160,7 +160,8 @@ def test_faults():
         check('error, dev nbd' not in alpha.text('dmesg'), 'no log error')
         alpha.power_cut()
         plain.site.cable('up')
-        plain.fail_over()
+        # The refusal has left beta primary, and has named the command.
+        plain.fail_over(advised=fault is not kill_nbdkit)
         if number == ROUNDS - 1:
             plain.nbdkit[alpha] += ' notify="cat /proc/self/stat >>/tmp/told"'
         plain.boot(alpha)

@@ -288,6 +288,11 @@ role_step (struct agent *a, enum tl_step step)
                      "spool has every acknowledged write"))
       tell (TL_CMD_PROMOTE, TL_RESTORED, true);
     return TL_RESULT_DONE;
+  case TL_STEP_DEGRADE:
+    return !announce (a, "continuing with one copy") ||
+                   tell (TL_CMD_DEGRADE, TL_FENCED, true) == TL_DONE
+               ? TL_RESULT_DONE
+               : fail (a, TL_FAILED, "this node still waits for its peer");
   case TL_STEP_BEGIN_ATTACH:
     begin_attach (a);
     return TL_RESULT_DONE;

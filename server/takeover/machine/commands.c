@@ -114,6 +114,8 @@ machine_command (const struct tl_operation *operation, bool aloud)
                                 tl_mark_pools_json (&operation->mark)));
   case TL_CMD_UNDRAIN:
     return ask_node (json_pack ("{s:s}", "command", "undrain"));
+  case TL_CMD_DEGRADE:
+    return (struct outcome){tell ("degrade", flag, aloud), ""};
   case TL_CMD_SWITCHOVER:
     return (struct outcome){tell ("switchover", flag, aloud), ""};
   case TL_CMD_PROMOTE:

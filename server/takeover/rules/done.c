@@ -15,6 +15,7 @@ flag_of (struct tl_takeover *t, struct tl_decision decision)
       [TL_STEP_AWAIT_INSPECTION] = &done->inspection_awaited,
       [TL_STEP_PROMOTE] = &done->promoted,
       [TL_STEP_PROMOTE_FENCED] = &done->promoted,
+      [TL_STEP_DEGRADE] = &done->degraded,
       [TL_STEP_CONFIRM] = &done->confirmed,
       [TL_STEP_POWER_OFF] = &done->powered_off,
       [TL_STEP_BEGIN_ATTACH] = &done->attach_begun,

@@ -119,6 +119,9 @@ check_step (const struct tl_takeover *t, struct tl_decision next)
   case TL_STEP_PROMOTE_FENCED:
     ASSERT (node->role != TL_PRIMARY && peer_is_off (t));
     return NULL;
+  case TL_STEP_DEGRADE:
+    ASSERT (node->role == TL_PRIMARY && !node->connected && peer_is_off (t));
+    return NULL;
   case TL_STEP_PROMOTE_RESTORED:
     ASSERT (node->role != TL_PRIMARY && node->restored_lossless);
     return NULL;

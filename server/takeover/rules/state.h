@@ -121,7 +121,7 @@ struct tl_progress {
   bool peer_returns; /* only this attempt's promotion has disconnected it */
   bool probed, peer_awaited, grace_awaited, spool_awaited, report_awaited;
   bool inspection_awaited;
-  bool promoted, promote_refused;
+  bool promoted, promote_refused, degraded;
   bool confirmed, powered_off;
   bool device_is_new; /* the volume had none before this attach */
   bool attach_begun, attached, log_read, imported, drained, served;

@@ -21,6 +21,7 @@ enum tl_step {
   TL_STEP_PROMOTE,
   TL_STEP_PROMOTE_FENCED,
   TL_STEP_PROMOTE_RESTORED,
+  TL_STEP_DEGRADE,
   TL_STEP_ACCEPT_LOSS, /* a promotion that names the pools */
   TL_STEP_ACCEPT_LOSS_FENCED,
 

@@ -369,6 +369,17 @@ has_begun (const struct tl_takeover *t)
          t->progress.log_read;
 }
 
+/* F10: an earlier failover has promoted this node, and the peer that had the
+ * pool was switched off afterwards.  The import would wait for it.
+ */
+static bool
+waits_for_dead_peer (const struct tl_takeover *t)
+{
+  return tl_takeover_asks_node (t) && peer_is_off (t) &&
+         t->node.role == TL_PRIMARY && t->node.suspended &&
+         !t->node.connected && !t->node.arbiter && !t->progress.degraded;
+}
+
 static struct tl_decision
 take (const struct tl_takeover *t)
 {
@@ -389,6 +400,8 @@ take (const struct tl_takeover *t)
   if (t->task.power == TL_POWER_COMMAND && !t->progress.powered_off &&
       !is_served (t))
     return power_off (t);
+  if (waits_for_dead_peer (t))
+    return decide (TL_STEP_DEGRADE, TL_BECAUSE_NONE);
   return serve (t);
 }
 

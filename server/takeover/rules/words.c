@@ -18,6 +18,7 @@ tl_step_word (enum tl_step step)
       [TL_STEP_PROMOTE] = "promote",
       [TL_STEP_PROMOTE_FENCED] = "promote",
       [TL_STEP_PROMOTE_RESTORED] = "promote",
+      [TL_STEP_DEGRADE] = "degrade",
       [TL_STEP_ACCEPT_LOSS] = "promote",
       [TL_STEP_ACCEPT_LOSS_FENCED] = "promote",
       [TL_STEP_REGISTER] = "fence",

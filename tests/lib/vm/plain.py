@@ -131,10 +131,13 @@ class PlainPair:
               'the log is the device of nbd-client')
         self.check_served()
 
-    def fail_over(self):
+    def fail_over(self, advised=True):
         """Alpha is off."""
         equal([command for _, command in self.commands('alpha dies')],
               self.failover, 'the table and the lines')
-        self.follow('alpha dies')
+        if advised:
+            self.follow('alpha dies')
+        else:
+            self.type(self.beta, self.failover[0])
         self.swap()
         self.check_served()

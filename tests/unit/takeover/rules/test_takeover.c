@@ -314,6 +314,21 @@ START_TEST (peers_pool_outweighs_fenced)
 }
 END_TEST
 
+/* The peer that had the pool has been switched off since the promotion. */
+START_TEST (waiting_primary_degrades)
+{
+  for (unsigned fenced = 0; fenced < 2; fenced++) {
+    failover (fenced ? TL_POWER_OFF : TL_POWER_UNTOLD, primary_of_two);
+    t.fence = TL_FENCE_OFF;
+    t.node.connected = t.node.arbiter = false;
+    t.node.suspended = true;
+    if (fenced)
+      does (DEGRADE);
+    ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_DEGRADE);
+  }
+}
+END_TEST
+
 /* The pool has outlived the node, and with it the device of its log. */
 START_TEST (pool_with_a_dead_log)
 {
@@ -441,11 +456,11 @@ START_TEST (leave_does_not_insist)
 END_TEST
 
 UNIT_MAIN ("takeover", peers_node_replaces_the_fence,
-           peers_pool_outweighs_fenced, pool_with_a_dead_log,
-           confirm_then_power_then_import, failed_fence_ends_the_attempt,
-           powers_off_once_in_a_view, idle_peer_stays_on,
-           handover_waits_for_the_peers_import, claim_is_no_fence,
-           spares_the_copy_of_another_volume, label_decides,
+           peers_pool_outweighs_fenced, waiting_primary_degrades,
+           pool_with_a_dead_log, confirm_then_power_then_import,
+           failed_fence_ends_the_attempt, powers_off_once_in_a_view,
+           idle_peer_stays_on, handover_waits_for_the_peers_import,
+           claim_is_no_fence, spares_the_copy_of_another_volume, label_decides,
            claim_ends_with_the_peers_turn, one_pool_fails, primary_that_lives,
            primary_returns_in_the_grace, arbiter_before_power,
            power_before_promotion_without_arbiter, served_already, dry_runs,
