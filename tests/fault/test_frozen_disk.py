@@ -59,6 +59,9 @@ def test_state():
         node.start().wait(role='Primary')
         spooled.holds(node, b'1')
         view = node.get('view')
+        # No signal would end the removal on a frozen disk.
+        pair.wait_for(lambda: not os.path.exists(f'{disk}/state.saved'),
+                      'the saved copy is removed')
         with frozen(disk):
             waits_to_save(node)
             node.kill()
