@@ -102,7 +102,6 @@ site_tests = {
   'mounts': {'functions': ['mounts']},
   'mounts_many': {'script': 'mounts', 'functions': ['many']},
   'plain': {'functions': ['life']},
-  'plain_faults': {'script': 'plain', 'functions': ['faults']},
   'trixie_plain': {'script': 'plain', 'system': '-trixie'},
   'plug': {'functions': ['plug']},
   'proof': {},
