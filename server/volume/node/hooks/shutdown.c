@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 /* The limit leaves a third of systemd's 90 seconds for the saved copy. */
-#define DRAIN                                                                  \
-  "trap '' TERM HUP; [ \"$(systemctl is-system-running)\" != stopping ] || "   \
-  "timeout -s KILL 60 twinlog pools drain \"$1\" --control \"$2\"; exit"
+static const char script[] =
+    "trap '' TERM HUP; [ \"$(systemctl is-system-running)\" != stopping ] || "
+    "timeout -s KILL 60 twinlog pools drain \"$1\" --control \"$2\"; exit";
 
 /* False: the signals that systemd is still sending have come before the trap.
  */
@@ -19,7 +19,7 @@ static bool
 drain (const struct tl_node_config *config)
 {
   const char *arguments[] = {
-      "sh", "-c", DRAIN, "sh", config->volume, config->control, NULL};
+      "sh", "-c", script, "sh", config->volume, config->control, NULL};
   siginfo_t end = {0};
   pid_t child;
   int status;
