@@ -143,10 +143,12 @@ seed (struct sim *sim, struct node *node)
   const struct node *other = node_other (sim, node);
   struct place *place = &sim->arbiter.places[node->uses.place];
   uint64_t newest = schedule_newest_for (sim, leader (sim))->id;
-  bool forced =
-      !differs (&node->uses, &other->uses) && !node->storing &&
-      !other->storing &&
-      (node->record.view.id == newest || node->record.proposal.id == newest);
+  /* A newer view of both nodes has gone with the peer's state file. */
+  bool gone = other->record.view.id == 0 && schedule_entitled (sim, node);
+  bool forced = !differs (&node->uses, &other->uses) && !node->storing &&
+                !other->storing &&
+                (node->record.view.id == newest ||
+                 node->record.proposal.id == newest || gone);
 
   /* A rival of the view, which neither node has stored, is removed first. */
   if (forced && place->view.number == node->record.view.number &&
