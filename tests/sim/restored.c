@@ -179,9 +179,11 @@ loss_accepted (struct sim *sim, struct node *node, const struct tl_view *view)
 {
   struct node *other = node_other (sim, node);
   struct history *history = history_of (sim, node);
+  struct spool *spool = &sim->spools.of[node->index];
   const struct tl_view *newest = schedule_newest (sim);
 
   sim_count (sim, T_PLAIN_LOSSES);
+  spool->copies[spool->durable].put_back = false; /* that is accepted too */
   if (node_primary (sim, other) || blackout_survived (sim, other, newest) ||
       (other->store && node_member (other) &&
        other->record.view.id == newest->id))
