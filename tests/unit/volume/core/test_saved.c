@@ -104,6 +104,19 @@ START_TEST (goodbye_is_not_answered)
 }
 END_TEST
 
+/* The peer answers, but will not continue alone. */
+START_TEST (peer_is_no_primary)
+{
+  cluster_pair (&c, TL_POLICY_FREEZE);
+  c.saves = true;
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEMOTE, 0), TL_DONE);
+  cluster_run (&c);
+  stop (1);
+  ck_assert (has_saved (1));
+  cluster_free (&c);
+}
+END_TEST
+
 /* The peer has taken a write since, and crashed. */
 START_TEST (superseded)
 {
@@ -283,7 +296,7 @@ START_TEST (plain_pair_in_every_order)
 END_TEST
 
 UNIT_MAIN ("saved", plain_pair_in_every_order, every_order, needs_no_copy,
-           only_the_secondary_stops, goodbye_is_not_answered, superseded,
-           used_once, kept_ram_first, stopped_while_resuming,
-           stopped_during_a_handover, stopped_while_the_arbiter_is_asked,
-           spool_follows_afterwards)
+           only_the_secondary_stops, goodbye_is_not_answered,
+           peer_is_no_primary, superseded, used_once, kept_ram_first,
+           stopped_while_resuming, stopped_during_a_handover,
+           stopped_while_the_arbiter_is_asked, spool_follows_afterwards)
