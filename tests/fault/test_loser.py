@@ -45,6 +45,7 @@ def test_secondary():
 def test_primary():
     """It stood still while the other was promoted, and there is no arbiter."""
     both = pair.Pair(size=BLOCKS * pair.BLOCK, arbiter=False, deadline=1,
+                     on_partner_loss='error',  # or its last requests would wait
                      store=pair.make_directory('/dev/shm')).create()
     history = History(BLOCKS)
     old = Client(both.a, history)
