@@ -1,9 +1,5 @@
-/* The small commands of `twinlog`.  commands.c has `status` and the commands
- * that a node carries out; the others are in the file of their name.
- *
- * show.c writes a status for people, list.c that of all volumes, and watch.c
- * (--watch) each one that differs from the last, with live.c below it.
- * metrics.c has them for Prometheus.  volumes.c asks all volumes.
+/* The small commands of `twinlog`.  commands.c has those that a node carries
+ * out; the others are in the file or folder of their name.
  */
 #ifndef TWINLOG_CLIENT_COMMANDS_H
 #define TWINLOG_CLIENT_COMMANDS_H
@@ -32,7 +28,7 @@ int command_reload (const struct arguments *arguments);
  */
 int command_check (const struct arguments *arguments);
 
-/* How large the log of a pool should be: size.h. */
+/* How large the log of a pool should be. */
 int command_size (const struct arguments *arguments);
 
 int check_maintenance (const struct arguments *arguments, char *error,
@@ -55,7 +51,7 @@ int command_detach (const struct arguments *arguments);
 int command_attach_check (const struct arguments *arguments, char *error,
                           size_t error_size);
 
-/* ---- What they have in common ---- */
+/* ---- status/command.c ---- */
 
 struct status_question {
   const char *option; /* of the request, or NULL */

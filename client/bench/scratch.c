@@ -3,7 +3,7 @@
 #include "lib/run.h"
 #include "lib/say.h"
 #include "names.h"
-#include "size.h"
+#include "size/size.h"
 #include "lib/line.h"
 
 #include "lib/exit.h"

@@ -4,7 +4,7 @@
 #include "query/facts.h"
 #include "query/pacemaker.h"
 #include "serve/serve.h"
-#include "size.h"
+#include "size/size.h"
 #include "machine/inspect/inspect.h"
 
 #include "resources/check.h"

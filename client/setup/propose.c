@@ -1,6 +1,6 @@
 /* The volume's configuration: the existing file, or a proposal. */
 #include "setup/setup.h"
-#include "size.h"
+#include "size/size.h"
 
 #include "file/file.h"
 #include "config/addresses.h"

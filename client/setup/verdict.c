@@ -1,6 +1,6 @@
 /* The end of a setup: would a crash be taken over? */
 #include "setup/setup.h"
-#include "check_takeover.h"
+#include "check/takeover.h"
 #include "history/alert.h"
 #include "lib/clock.h"
 #include "query/wake.h"

@@ -4,7 +4,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "query/control.h"
-#include "list.h"
+#include "status/list.h"
 
 #include "core/core.h"
 #include "lib/manager.h"

@@ -1,7 +1,7 @@
 /* The text of --help, against what the parser takes. */
 #include "main/command_table.h"
 #include "main/help.h"
-#include "size.h"
+#include "size/size.h"
 
 #include "unit.h"
 

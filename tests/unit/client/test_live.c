@@ -1,4 +1,4 @@
-#include "live.h"
+#include "status/live.h"
 
 #include "unit.h"
 

@@ -2,9 +2,9 @@
  * knows, what `status` shows, where NBD is served, and what `watch` reports.
  */
 #include "query/control.h"
-#include "show.h"
+#include "status/show.h"
 #include "wait.h"
-#include "watch.h"
+#include "status/watch.h"
 
 #include "unit.h"
 

@@ -1,7 +1,7 @@
 /* `twinlog size`, in a folder that stands for "/", with a zpool of its own. */
 #include "main/command_table.h"
 #include "commands.h"
-#include "size.h"
+#include "size/size.h"
 
 #include "core/core.h"
 

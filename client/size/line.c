@@ -1,5 +1,5 @@
 /* The command line of `twinlog size`. */
-#include "size.h"
+#include "size/size.h"
 #include "arguments.h"
 #include "lib/say.h"
 

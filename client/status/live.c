@@ -1,6 +1,6 @@
-#include "live.h"
+#include "status/live.h"
 #include "query/control.h"
-#include "show.h"
+#include "status/show.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
-#include "watch.h"
+#include "status/watch.h"
 #include "arguments.h"
 #include "commands.h"
 #include "lib/clock.h"
 #include "query/control.h"
-#include "live.h"
-#include "show.h"
+#include "status/live.h"
+#include "status/show.h"
 
 #include "lib/exit.h"
 

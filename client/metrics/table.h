@@ -1,4 +1,4 @@
-/* The metrics that are plain keys of the status.  Only for metrics_write.c. */
+/* The metrics that are plain keys of the status.  Only for write.c. */
 #ifndef TWINLOG_CLIENT_METRICS_TABLE_H
 #define TWINLOG_CLIENT_METRICS_TABLE_H
 

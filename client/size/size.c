@@ -7,7 +7,7 @@
  * leaves twice as much at most (dsl_pool_wrlog_count, zil_sync and
  * metaslab_sync_done in OpenZFS).
  */
-#include "size.h"
+#include "size/size.h"
 #include "arguments.h"
 #include "names.h"
 #include "lib/clock.h"

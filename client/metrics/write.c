@@ -1,5 +1,5 @@
-#include "metrics.h"
-#include "metrics_table.h"
+#include "metrics/metrics.h"
+#include "metrics/table.h"
 #include "query/facts.h"
 #include "query/status.h"
 

@@ -1,5 +1,5 @@
-#include "check_fence.h"
-#include "check_takeover.h"
+#include "check/fence.h"
+#include "check/takeover.h"
 #include "agent/run.h"
 #include "query/control.h"
 #include "machine/node_status.h"

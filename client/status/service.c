@@ -1,5 +1,5 @@
 /* The pools, their logs, the address, NFS, the arbiter and the versions. */
-#include "show.h"
+#include "status/show.h"
 #include "query/control.h"
 #include "query/facts.h"
 

@@ -6,7 +6,7 @@
 #include "query/control.h"
 #include "status/read.h"
 #include "lib/clock.h"
-#include "show.h"
+#include "status/show.h"
 #include "lib/host.h"
 #include "query/wake.h"
 #include "machine/requests.h"

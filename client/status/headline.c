@@ -1,5 +1,5 @@
 /* The headline of `twinlog status` and `twinlog check`. */
-#include "show.h"
+#include "status/show.h"
 #include "lib/clock.h"
 #include "lib/say.h"
 #include "status/headline.h"

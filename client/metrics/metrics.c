@@ -1,8 +1,8 @@
-#include "metrics.h"
+#include "metrics/metrics.h"
 #include "arguments.h"
 #include "commands.h"
 #include "query/control.h"
-#include "show.h"
+#include "status/show.h"
 #include "volumes.h"
 
 #include "lib/exit.h"

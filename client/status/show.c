@@ -1,7 +1,7 @@
-#include "show.h"
+#include "status/show.h"
 #include "query/control.h"
 #include "query/facts.h"
-#include "saturated.h"
+#include "status/saturated.h"
 
 #include <stdbool.h>
 #include <string.h>

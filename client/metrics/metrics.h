@@ -9,7 +9,7 @@ struct arguments;
 
 int command_metrics (const struct arguments *arguments);
 
-/* metrics_write.c: write the metrics of NODES to STREAM: objects of status,
+/* write.c: write the metrics of NODES to STREAM: objects of status,
  * with histograms where they have any, and of a node that does not answer, just
  * its "name".
  */

@@ -1,5 +1,5 @@
 /* What ZFS says of its logs: parameters, counters, and zpool list. */
-#include "size.h"
+#include "size/size.h"
 #include "lib/say.h"
 #include "lib/run.h"
 #include "lib/host.h"

@@ -1,4 +1,4 @@
-#include "check_log.h"
+#include "check/log.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "saturated.h"
+#include "status/saturated.h"
 #include "query/control.h"
 #include "lib/host.h"
 

@@ -1,5 +1,5 @@
 /* The lines of the replication link. */
-#include "show.h"
+#include "status/show.h"
 #include "lib/fields.h"
 
 #include <time.h>

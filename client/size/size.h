@@ -29,7 +29,7 @@ int size_parse (const struct arguments *arguments, struct size_wanted *wanted,
 int size_report (const char *root, const struct size_wanted *wanted,
                  FILE *stream);
 
-/* ---- What ZFS says: size_zfs.c ---- */
+/* ---- What ZFS says: zfs.c ---- */
 
 /* Whose writes the counters count. */
 enum size_scope {
