@@ -3,7 +3,6 @@
 #define TWINLOG_CLIENT_ARGUMENTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define WORDS_MAX 64

@@ -10,6 +10,7 @@
 #include "redact.h"
 
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <unistd.h>
 
 #define LIMIT 30 /* seconds for each program, unless --timeout is given */
@@ -51,7 +52,7 @@ static const struct {
     {REDACT_LOG, {JOURNAL, "--lines=500", "--dmesg", "--boot=-1"}},
     {REDACT_LOG, {JOURNAL, "--lines=500", "--dmesg"}},
 };
-#define PROGRAMS (sizeof programs / sizeof *programs)
+#define PROGRAMS countof (programs)
 
 struct report {
   json_t *secrets;

@@ -8,7 +8,6 @@
 #include "query/status.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct arguments;

@@ -3,7 +3,6 @@
 #define TWINLOG_CLIENT_NAMES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define NAMES_ERROR 512
 

@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #define HIDDEN "[hidden]"
@@ -50,7 +51,7 @@ is_harmless (const char *value)
   static const char *const all[] = {"on", "off", "COMMAND", "zfs share -a",
                                     "the command of takeover="};
 
-  for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+  for (size_t i = 0; i < countof (all); i++)
     if (strncmp (value, all[i], strlen (all[i])) == 0 &&
         strchr (i < 3 ? " ,;:.)\"" : "", value[strlen (all[i])]))
       return true;
@@ -88,7 +89,7 @@ find_command (const char *line, bool prose)
   for (const char *at = first; *at; at++) {
     const char *value = value_at (at, at == first);
 
-    for (size_t i = 0; !value && i < sizeof leads / sizeof *leads; i++)
+    for (size_t i = 0; !value && i < countof (leads); i++)
       if ((prose || !leads[i].prose) && at[0] == leads[i].words[0] &&
           strncmp (at, leads[i].words, strlen (leads[i].words)) == 0)
         value = at + strlen (leads[i].words);

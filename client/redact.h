@@ -6,7 +6,6 @@
 #define TWINLOG_CLIENT_REDACT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Collect the words of the commands in TEXT, which is a LOG or a file. */

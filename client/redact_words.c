@@ -5,6 +5,7 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <stdcountof.h>
 #include <string.h>
 
 /* Frequent in the status and the logs, beside the words of the two tables. */
@@ -49,7 +50,7 @@ redact_names_secret (const char *name, size_t length)
   char text[128];
 
   snprintf (text, sizeof text, "%.*s", (int)length, name);
-  for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+  for (size_t i = 0; i < countof (patterns); i++)
     if (fnmatch (patterns[i], text, FNM_CASEFOLD) == 0)
       return true;
   return false;

@@ -9,6 +9,7 @@
 
 #include "lib/exit.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #define ONE_ANSWER 10000 /* milliseconds for one answer */
@@ -59,7 +60,7 @@ static const struct state {
     {"WriteBack", THROUGH, TL_NO, OWN},
 };
 
-#define N_STATES (sizeof states / sizeof states[0])
+#define N_STATES countof (states)
 
 static bool
 is_of_peer (const char *state)

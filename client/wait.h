@@ -3,7 +3,6 @@
 #define TWINLOG_CLIENT_WAIT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct arguments;

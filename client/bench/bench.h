@@ -19,7 +19,6 @@
 
 #include "lib/histogram.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -6,6 +6,7 @@
 #include "config/address.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -144,7 +145,7 @@ check_pool (const struct arguments *arguments,
   if (!is_dataset (arguments->value[OPTION_POOL]))
     return bad (error, error_size, OPTION_POOL, arguments->value[OPTION_POOL],
                 "a pool or file system, such as tank or tank/home");
-  for (unsigned i = 0; i < sizeof others / sizeof *others; i++)
+  for (unsigned i = 0; i < countof (others); i++)
     if (given[others[i]])
       return command_explain (-1, error, error_size, "--pool takes no --%s",
                               option_name (others[i]));

@@ -9,6 +9,7 @@
 
 #include <math.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <unistd.h>
 
 #define BRIEF 500000000 /* nanoseconds at most, for the link and the pair */
@@ -134,7 +135,7 @@ defer_signals (void)
   struct sigaction old, new = {.sa_handler = note_signal,
                                .sa_flags = (int)(SA_RESTART | SA_RESETHAND)};
 
-  for (unsigned i = 0; i < sizeof numbers / sizeof *numbers; i++)
+  for (unsigned i = 0; i < countof (numbers); i++)
     if (sigaction (numbers[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN)
       sigaction (numbers[i], &new, NULL);
 }

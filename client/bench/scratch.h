@@ -7,7 +7,6 @@
 #ifndef BENCH_SCRATCH_H
 #define BENCH_SCRATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,10 +6,8 @@
 #include "rules/findings.h"
 
 #include <math.h>
-#include <stdbool.h>
+#include <stdcountof.h>
 #include <string.h>
-
-#define COUNT(table) (sizeof (table) / sizeof *(table))
 
 struct writer {
   FILE *stream;
@@ -59,7 +57,7 @@ write_values (struct writer *w, const struct value *row, const json_t *node)
 {
   bool microseconds = row->object && strstr (row->object, "-us");
 
-  for (size_t i = 0; i < COUNT (row->keys) && row->keys[i].key; i++) {
+  for (size_t i = 0; i < countof (row->keys) && row->keys[i].key; i++) {
     const json_t *value = find (node, row->object, row->keys[i].key);
     double number = json_is_string (value) ? json_string_length (value) > 0
                     : json_is_true (value) ? 1
@@ -82,7 +80,7 @@ write_states (struct writer *w, const struct state *row, const json_t *node)
 {
   const char *is = json_string_value (find (node, row->object, row->key));
 
-  for (size_t i = 0; is && i < COUNT (row->words) && row->words[i]; i++) {
+  for (size_t i = 0; is && i < countof (row->words) && row->words[i]; i++) {
     begin (w, &row->family, "", node);
     label (w, ",", "state", row->words[i]);
     fprintf (w->stream, "} %d\n", strcmp (is, row->words[i]) == 0);
@@ -210,7 +208,7 @@ metrics_write (const json_t *nodes, FILE *stream)
     fprintf (stream, "} %d\n", json_object_get (node, "role") != NULL);
     json_decref (name);
   }
-  for (size_t row = 0; row < COUNT (states); row++)
+  for (size_t row = 0; row < countof (states); row++)
     for (size_t i = 0; i < n; i++)
       write_states (&w, &states[row], json_array_get (nodes, i));
   for (size_t i = 0; i < n; i++)
@@ -219,7 +217,7 @@ metrics_write (const json_t *nodes, FILE *stream)
     write_findings (&w, json_array_get (nodes, i));
   for (size_t i = 0; i < n; i++)
     write_versions (&w, json_array_get (nodes, i));
-  for (size_t row = 0; row < COUNT (values); row++)
+  for (size_t row = 0; row < countof (values); row++)
     for (size_t i = 0; i < n; i++)
       write_values (&w, &values[row], json_array_get (nodes, i));
   for (size_t i = 0; i < n; i++) {

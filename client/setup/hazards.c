@@ -6,6 +6,8 @@
 #include "machine/inspect/acks.h"
 #include "machine/inspect/inspect.h"
 
+#include <stdcountof.h>
+
 #define HOSTS_SIZE 4000 /* a terminal takes no longer line */
 
 static const enum tl_finding warnings[] = {
@@ -203,7 +205,7 @@ setup_name_hazards (struct setup_job *job, unsigned changes)
     job->hosts = hosts_of (r.list);
   else if (job->hosts)
     compare_hosts (&r, job->hosts);
-  for (size_t i = 0; i < sizeof warnings / sizeof *warnings; i++)
+  for (size_t i = 0; i < countof (warnings); i++)
     print_finding (r.into, warnings[i]);
   if (changes) {
     print_needs (r.list);

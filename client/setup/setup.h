@@ -38,7 +38,7 @@
 struct setup_lines {
   struct setup_line {
     char *key, *value;
-  } * at;
+  } *at;
   unsigned n;
 };
 

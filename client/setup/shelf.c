@@ -26,7 +26,7 @@
 static int
 peek_unused (const char *const *argv)
 {
-  static _Alignas(4096) unsigned char bytes[1 << 16];
+  static _Alignas (4096) unsigned char bytes[1 << 16];
   int fd = open_unless_piled_up (argv[1]);
   struct tl_ballot_entry entry;
 

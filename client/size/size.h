@@ -2,7 +2,6 @@
 #ifndef TWINLOG_CLIENT_SIZE_H
 #define TWINLOG_CLIENT_SIZE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -11,6 +11,7 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,7 +77,7 @@ add_counters (const char *directory, const char *file_name,
     const char *type = strtok_r (NULL, " \n", &save);
     const char *value = strtok_r (NULL, " \n", &save);
 
-    for (size_t i = 0; i < sizeof counters / sizeof counters[0]; i++)
+    for (size_t i = 0; i < countof (counters); i++)
       if (type && value && strcmp (name, counters[i].name) == 0) {
         *counters[i].sum += strtoull (value, NULL, 10);
         any = true;

@@ -2,7 +2,6 @@
 #ifndef TWINLOG_CLIENT_LIST_H
 #define TWINLOG_CLIENT_LIST_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 struct arguments;

@@ -2,7 +2,6 @@
 #include "query/control.h"
 #include "status/show.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,6 +3,7 @@
 #include "query/control.h"
 #include "query/facts.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 static void
@@ -46,7 +47,7 @@ show_services (const json_t *node, const char *margin, FILE *stream)
 {
   static const char *const keys[] = {"service", "peer-service"};
 
-  for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+  for (size_t i = 0; i < countof (keys); i++)
     if (json_is_object (json_object_get (node, keys[i]))) {
       fprintf (stream, "%s%s:", margin, keys[i]);
       show_machine (json_object_get (node, keys[i]), stream);

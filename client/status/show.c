@@ -3,7 +3,6 @@
 #include "query/facts.h"
 #include "status/saturated.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 const char *

@@ -9,6 +9,7 @@
 #include "lib/exit.h"
 
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -36,7 +37,7 @@ watch_facts (const json_t *node)
   const json_t *headline = json_object_get (node, "headline");
   const json_t *percent = json_object_get (node, "percent-in-sync");
 
-  for (size_t i = 0; i < sizeof watched / sizeof watched[0]; i++)
+  for (size_t i = 0; i < countof (watched); i++)
     json_object_set (facts, watched[i], json_object_get (node, watched[i]));
   json_object_set_new (facts, "spool",
                        json_pack ("[O?, O?, O?]",

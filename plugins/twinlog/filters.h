@@ -2,7 +2,6 @@
 #ifndef TWINLOG_PLUGIN_FILTERS_H
 #define TWINLOG_PLUGIN_FILTERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* WORD is the argument of a --filter that nbdkit has loaded.  BUILT_IN: the

@@ -4,7 +4,6 @@
 #ifndef TWINLOG_PLUGIN_OPTIONS_H
 #define TWINLOG_PLUGIN_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct tl_nbdkit_options {

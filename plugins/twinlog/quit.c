@@ -9,6 +9,7 @@
 #include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -109,7 +110,7 @@ take_signals (void)
   pthread_sigmask (SIG_SETMASK, &all, &before);
   error = pthread_create (&signal_thread, NULL, await_signal, NULL);
   pthread_sigmask (SIG_SETMASK, &before, NULL);
-  for (size_t i = 0; !error && i < sizeof numbers / sizeof *numbers; i++)
+  for (size_t i = 0; !error && i < countof (numbers); i++)
     sigaction (numbers[i], &action, NULL);
   return error;
 }

@@ -5,8 +5,6 @@
 #ifndef TWINLOG_QUIT_H
 #define TWINLOG_QUIT_H
 
-#include <stdbool.h>
-
 struct tl_node;
 
 /* After the fork: has nbdkit been told to end? */

@@ -10,6 +10,7 @@
 #include "lib/exit.h"
 
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -68,7 +69,7 @@ attach (const char *volume, char said[OCF_LINE])
   const char *argv[10] = {"twinlog", "attach", volume};
   unsigned n = 3;
 
-  for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+  for (size_t i = 0; i < countof (options); i++) {
     const char *value = ocf_parameter (options[i] + 2);
 
     if (value) {

@@ -7,7 +7,6 @@
 #include "lib/log.h"
 #include "lib/run.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum ocf_status {

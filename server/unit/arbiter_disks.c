@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -61,7 +62,7 @@ write_rule (FILE *rule, const char *disk, uid_t user)
   if (strncmp (disk, "/dev/", 5) != 0 || strpbrk (disk, "[|") ||
       disk[strlen (disk) - 1] == '\\')
     return;
-  for (unsigned i = 0; i < sizeof keys / sizeof *keys; i++)
+  for (unsigned i = 0; i < countof (keys); i++)
     fprintf (rule,
              "ACTION!=\"remove\", SUBSYSTEM==\"block\", %s%s\", OWNER=\"%u\", "
              "OPTIONS:=\"nowatch\"\n",

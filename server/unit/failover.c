@@ -8,6 +8,7 @@
 #include "file/file.h"
 
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -34,7 +35,7 @@ may_be_told (const char *name)
   if (!skip (&name, "TWINLOG_"))
     return false;
   skip (&name, "OLD_");
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+  for (size_t i = 0; i < countof (names); i++)
     if (strcmp (name, names[i]) == 0)
       return true;
   return false;

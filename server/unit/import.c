@@ -24,7 +24,7 @@ struct candidates {
     bool shared; /* an agent imports it */
     bool has_log;
     char unknown[TL_NAME_SIZE]; /* a volume whose file cannot tell, or "" */
-  } * at;
+  } *at;
   unsigned n;
 };
 

@@ -17,6 +17,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <sys/file.h>
 #include <string.h>
 #include <unistd.h>
@@ -113,7 +114,7 @@ is_of_node (const struct tl_node_config *config, const char *name)
   const char *const paths[] = {config->state,   config->store, config->spool,
                                config->control, config->nbd,   "lost+found"};
 
-  for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+  for (size_t i = 0; i < countof (paths); i++) {
     const char *base = paths[i] ? basename (paths[i]) : NULL;
 
     if (base && strncmp (name, base, strlen (base)) == 0 &&

@@ -16,7 +16,7 @@ void *__wrap_calloc (size_t n, size_t size);
 void __wrap_free (void *memory);
 
 static struct {
-  _Alignas(64) unsigned char bytes[ARENA];
+  _Alignas (64) unsigned char bytes[ARENA];
   size_t used;
 } arenas[2];
 static int current = -1;

@@ -139,7 +139,7 @@ snapshot_restore (const unsigned char *bytes, size_t length, unsigned nodes)
 
 /* ---- Differences ---- */
 
-static _Alignas(8) unsigned char root[SNAPSHOT_MAX];
+static _Alignas (8) unsigned char root[SNAPSHOT_MAX];
 static size_t root_length;
 
 void

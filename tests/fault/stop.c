@@ -23,7 +23,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +45,7 @@ static pid_t node;
 static struct {
   _Atomic int64_t behind; /* nanoseconds that the clock stood still */
   _Atomic int continued;  /* how often the node was */
-} * shared;
+} *shared;
 
 static void
 on_continue (int number)

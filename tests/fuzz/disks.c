@@ -138,8 +138,8 @@ fuzz_seeds (void)
                                        "cache.txt",  "removed.txt"};
   static const unsigned char answers[][24] = {
       {[3] = 5, [7] = 16, [15] = 0xb, [21] = 5}, {0, 8, 0, 0x80, 0xea, 1}};
-  static const unsigned char report[128] = {
-      [4] = 3, [5] = 1, [26] = 1, [40] = 0xa, [66] = 1, [72] = 0xb};
+  static const unsigned char report[128] = {[4] = 3,    [5] = 1,  [26] = 1,
+                                            [40] = 0xa, [66] = 1, [72] = 0xb};
 
   for (size_t i = 0; i < COUNT (labels); i++) {
     seed_number (BYTES, 1);

@@ -7,7 +7,6 @@
 #define TWINLOG_SIM_RNG_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A fuzzer steers: it leaves so many choices to chance, and makes the next. */

@@ -1,7 +1,6 @@
 #ifndef TWINLOG_SIM_TOTALS_H
 #define TWINLOG_SIM_TOTALS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What is counted over all seeds; names in totals.c. */

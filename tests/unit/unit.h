@@ -14,7 +14,6 @@
 #include <check.h>
 #include <ftw.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <linux/nvme_ioctl.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +32,7 @@ enum { INVALID_FIELD = 0x4002, WRONG_FORMAT = 0x4018, CONFLICT = 0x4083 };
 static struct {
   uint64_t keys[2];
   unsigned char type, holder;
-} * state;
+} *state;
 
 static int
 report (void *out, size_t length, bool extended)

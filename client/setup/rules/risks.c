@@ -1,5 +1,7 @@
 #include "risks.h"
 
+#include <stdcountof.h>
+
 unsigned
 tl_setup_risks (const struct tl_risk_facts *f)
 {
@@ -17,7 +19,7 @@ tl_setup_risks (const struct tl_risk_facts *f)
   };
   unsigned risks = 0;
 
-  for (unsigned risk = 0; risk < sizeof applies / sizeof *applies; risk++)
+  for (unsigned risk = 0; risk < countof (applies); risk++)
     risks |= (unsigned)applies[risk] << risk;
   return risks;
 }

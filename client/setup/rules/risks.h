@@ -4,8 +4,6 @@
 #ifndef TWINLOG_SETUP_RULES_RISKS_H
 #define TWINLOG_SETUP_RULES_RISKS_H
 
-#include <stdbool.h>
-
 struct tl_risk_facts {
   bool spools;         /* both nodes have one */
   bool lossless;       /* spool-lag=0, and a failed spool is not bypassed */

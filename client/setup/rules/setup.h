@@ -6,8 +6,6 @@
 
 #include "lib/fact.h"
 
-#include <stdbool.h>
-
 enum tl_setup_arbiter {
   TL_SETUP_ARBITER_UNKNOWN, /* or incomplete, or another pair's */
   TL_SETUP_ARBITER_BLANK,   /* no partition has a header or a signature */

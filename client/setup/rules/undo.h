@@ -6,8 +6,6 @@
 
 #include "lib/fact.h"
 
-#include <stdbool.h>
-
 /* The evidence ends with the node, so it is recorded before the first loss. */
 enum tl_undo_part {
   TL_UNDO_NOT_BEGUN,

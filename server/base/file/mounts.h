@@ -2,7 +2,6 @@
 #ifndef TWINLOG_FILE_MOUNTS_H
 #define TWINLOG_FILE_MOUNTS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
 

@@ -5,7 +5,6 @@
 #define TWINLOG_FILE_PLACE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #define TL_WHY 320    /* bytes of a reason; it does not repeat the path */

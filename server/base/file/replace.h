@@ -5,7 +5,6 @@
 #define TWINLOG_FILE_REPLACE_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 
 enum tl_durability {
   TL_DURABLE_NOT,      /* a crash may leave anything */

@@ -4,6 +4,7 @@
 #include <acl/libacl.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <unistd.h>
 
 static const struct {
@@ -11,7 +12,7 @@ static const struct {
   acl_perm_t permission;
 } bits[] = {{R_OK, ACL_READ}, {W_OK, ACL_WRITE}, {X_OK, ACL_EXECUTE}};
 
-#define BITS (sizeof bits / sizeof *bits)
+#define BITS countof (bits)
 
 static bool
 is_for (acl_entry_t entry, id_t who)

@@ -5,7 +5,6 @@
 #ifndef TWINLOG_LIB_BLOCK_H
 #define TWINLOG_LIB_BLOCK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #define TWINLOG_LIB_BYTE_H
 
 #include <endian.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #define TWINLOG_LIB_CHANGES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* A new list that turns WAS into IS, and shares no value with them.  WAS may be
  * NULL.  If much has changed, the list replaces the whole value.  The result is

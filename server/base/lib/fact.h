@@ -2,8 +2,6 @@
 #ifndef TWINLOG_LIB_FACT_H
 #define TWINLOG_LIB_FACT_H
 
-#include <stdbool.h>
-
 enum tl_fact { TL_UNKNOWN, TL_NO, TL_YES };
 
 static inline enum tl_fact

@@ -3,7 +3,6 @@
 #define TWINLOG_LIB_FIELDS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

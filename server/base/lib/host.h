@@ -5,7 +5,6 @@
 #include "lib/fact.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Empty, or in a test the directory that stands for the root. */

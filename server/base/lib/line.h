@@ -2,7 +2,7 @@
 #ifndef TWINLOG_LIB_LINE_H
 #define TWINLOG_LIB_LINE_H
 
-#include <stdbool.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -51,7 +51,7 @@ tl_is_printable (int32_t code)
       {-1, 0x1f},       {0x7f, 0x9f},     {0x61c, 0x61c},  {0x200e, 0x200f},
       {0x2028, 0x202e}, {0x2066, 0x2069}, {0xfdd0, 0xfdef}};
 
-  for (size_t i = 0; i < sizeof ranges / sizeof *ranges; i++)
+  for (size_t i = 0; i < countof (ranges); i++)
     if (code >= ranges[i][0] && code <= ranges[i][1])
       return false;
   return (code & 0xfffe) != 0xfffe;

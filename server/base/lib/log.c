@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,7 +28,7 @@ static struct tl_log_setup setup = {.stderr_name = "twinlog"};
 static struct recent {
   _Atomic uint64_t hash;
   _Atomic int64_t seen_at, raised_at;
-} * recent;
+} *recent;
 
 void
 tl_log_open (const struct tl_log_setup *wanted)
@@ -103,8 +104,8 @@ to_stderr (const char *priority, const char *name, const char *line)
 
   if (setup.route == TL_TO_EITHER && !has_room ())
     return false;
-  return TEMP_FAILURE_RETRY (writev (STDERR_FILENO, pieces,
-                                     sizeof pieces / sizeof *pieces)) > 0;
+  return TEMP_FAILURE_RETRY (writev (STDERR_FILENO, pieces, countof (pieces))) >
+         0;
 }
 
 /* journald reads only the first prefix, so no text can choose its own level. */

@@ -3,7 +3,6 @@
 #define TWINLOG_LIB_LOG_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 
 /* Bytes of a message; the rest is cut. */
 #define TL_LOG_TEXT 8192

@@ -4,8 +4,6 @@
 #ifndef TWINLOG_LIB_MANAGER_H
 #define TWINLOG_LIB_MANAGER_H
 
-#include <stdbool.h>
-
 #define TL_MANAGER_READY "READY=1"
 
 /* Is there one? */

@@ -2,7 +2,6 @@
 #ifndef TWINLOG_LIB_MODULE_H
 #define TWINLOG_LIB_MODULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Load the module NAME, unless it is blacklisted.  Does the kernel have it now?

@@ -8,8 +8,6 @@
 #ifndef TWINLOG_LIB_OPTIONS_H
 #define TWINLOG_LIB_OPTIONS_H
 
-#include <stdbool.h>
-
 struct option_spec {
   const char *name;     /* without the dashes; NULL: the end of the list */
   const char *argument; /* such as "FILE"; NULL: it takes no value */

@@ -4,7 +4,6 @@
 #ifndef TWINLOG_LIB_RECORD_H
 #define TWINLOG_LIB_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RECORD_FORMAT "format=1\n"

@@ -5,7 +5,6 @@
 #ifndef TWINLOG_LIB_RUN_H
 #define TWINLOG_LIB_RUN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -23,10 +23,8 @@ struct shape {
 };
 
 #define ARRAY(type, pointer, count)                                            \
-  {                                                                            \
-    offsetof (type, pointer), offsetof (type, count),                          \
-        sizeof *((type *)NULL)->pointer                                        \
-  }
+  {offsetof (type, pointer), offsetof (type, count),                           \
+   sizeof *((type *)NULL)->pointer}
 
 struct job_kind {
   const char *name;

@@ -2,6 +2,8 @@
  */
 #include "agent/watcher.h"
 
+#include <stdcountof.h>
+
 /* Milliseconds. */
 #define GLANCE 200
 #define SHORT_TURN 20 /* while a crash would not be taken over (F7) */
@@ -62,7 +64,7 @@ turn_at (const struct watcher *w, struct tl_decision decision)
   if (!tl_step_is_idle (decision.step) || t->derived.on_trial ||
       times_a_fault (w) || (w->woken && work_may_start (w)))
     return now + GLANCE;
-  for (size_t i = 0; i < sizeof timers / sizeof *timers; i++)
+  for (size_t i = 0; i < countof (timers); i++)
     if (timers[i] > w->now)
       at = earlier (at, timers[i]);
   return at > now + GLANCE ? at : now + GLANCE;

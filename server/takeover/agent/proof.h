@@ -36,7 +36,7 @@ struct prover {
   struct disk_outcome {
     uint64_t guid;
     bool fences;
-  } * unrecorded;
+  } *unrecorded;
   unsigned n_unrecorded;
   int64_t record_at;
 

@@ -23,7 +23,7 @@ struct unreplayed {
     char name[POOL_NAME_SIZE];
     char why[24]; /* empty: there is nothing to report */
     bool stale;
-  } * at;
+  } *at;
   unsigned n;
 };
 

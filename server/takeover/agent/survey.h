@@ -36,7 +36,7 @@ struct survey {
   struct surveyed_disk {
     struct disk disk;
     struct tl_leaf leaf;
-  } * disks;
+  } *disks;
   struct tl_label_entry *labels;
   unsigned n_pools, n_disks, n_labels;
 };

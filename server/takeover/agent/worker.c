@@ -22,7 +22,7 @@ struct attempt_result {
   struct attempted_pool {
     struct pool_entry entry;
     bool usable;
-  } * pools;
+  } *pools;
   unsigned n_pools;
 };
 

@@ -7,6 +7,7 @@
 #include "query/volume.h"
 
 #include <glob.h>
+#include <stdcountof.h>
 #include <unistd.h>
 
 #define SOCKET "/run/systemd/journal/socket"
@@ -72,7 +73,7 @@ level_of (const json_t *entry)
 
   if (status_is_true (entry, "peer"))
     return alert ? TL_NOTICE : TL_INFO;
-  for (size_t i = 0; i < sizeof levels / sizeof *levels; i++)
+  for (size_t i = 0; i < countof (levels); i++)
     if (event_is (entry, levels[i].event))
       return levels[i].level;
   return alert ? TL_WARNING : TL_INFO;

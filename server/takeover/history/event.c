@@ -3,6 +3,7 @@
 #include "lib/journal.h"
 #include "lib/line.h"
 
+#include <stdcountof.h>
 #include <time.h>
 
 const char *
@@ -55,7 +56,7 @@ event_checked (const json_t *untrusted)
                      json_object_get (untrusted, "time-ms"), "alert",
                      status_is_true (untrusted, "alert"), "peer",
                      status_is_true (untrusted, "peer"));
-  for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+  for (size_t i = 0; i < countof (texts); i++)
     if (text_in (untrusted, texts[i])[0])
       event_set (event, texts[i], text_in (untrusted, texts[i]));
   if (is_time (number_in (untrusted, "pause-ms")))

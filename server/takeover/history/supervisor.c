@@ -23,7 +23,7 @@ static struct board {
   atomic_uint version;  /* odd while the rest changes */
   int64_t offered_at;
   char offer[EXCHANGE_SIZE], node[TL_NAME_SIZE];
-} * board;
+} *board;
 
 void
 historian_publish (json_t *offer, const char *node)

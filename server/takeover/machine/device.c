@@ -44,7 +44,7 @@ struct places {
   struct place {
     unsigned number;
     char path[DISK_PATH_SIZE];
-  } * at;
+  } *at;
   unsigned n;
 };
 

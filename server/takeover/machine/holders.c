@@ -23,7 +23,7 @@ struct mounts {
     dev_t device;
     bool ours;
     char *point, *source;
-  } * at;
+  } *at;
   unsigned n;
 };
 

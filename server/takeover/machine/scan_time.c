@@ -7,6 +7,7 @@
  */
 #include "machine/here.h"
 
+#include <stdcountof.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
@@ -16,7 +17,7 @@
 #define LOCK_LIMIT 1000 /* milliseconds */
 
 static const char *const scans[] = {"resilver", "scrub"};
-#define SCANS (sizeof scans / sizeof *scans)
+#define SCANS countof (scans)
 
 /* 0 without ZFS. */
 static long

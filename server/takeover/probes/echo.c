@@ -6,6 +6,7 @@
 #include <linux/filter.h>
 #include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
+#include <stdcountof.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/random.h>
@@ -36,7 +37,7 @@ open_socket (const struct echo *echo, bool v6)
       BPF_STMT (BPF_LD | BPF_H | BPF_IND, offsetof (struct packet, identifier)),
       BPF_JUMP (BPF_JMP | BPF_JEQ, (uint16_t)echo->secret, 0, 1),
       BPF_STMT (BPF_RET, UINT16_MAX), BPF_STMT (BPF_RET, 0)};
-  const struct sock_fprog filter = {sizeof ours / sizeof *ours, ours};
+  const struct sock_fprog filter = {countof (ours), ours};
   int fd =
       socket (v6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
               v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
@@ -71,9 +72,9 @@ checksum (const struct packet *packet)
   uint32_t sum = 0;
 
   memcpy (words, packet, sizeof words);
-  for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+  for (size_t i = 0; i < countof (words); i++)
     sum += words[i];
-  return (uint16_t) ~(sum % UINT16_MAX);
+  return (uint16_t)~(sum % UINT16_MAX);
 }
 
 /* A request that cannot be sent gets no answer, and needs no other report. */

@@ -92,7 +92,7 @@ tl_findings_union (struct tl_findings a, struct tl_findings b)
   return a;
 }
 
-_Static_assert(sizeof (bool) == 1, "memchr searches a set");
+_Static_assert (sizeof (bool) == 1, "memchr searches a set");
 
 /* Most sets are nearly empty, and the simulator walks them at every step. */
 enum tl_finding

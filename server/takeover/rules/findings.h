@@ -4,7 +4,6 @@
 #ifndef TWINLOG_RULES_FINDINGS_H
 #define TWINLOG_RULES_FINDINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum tl_finding {

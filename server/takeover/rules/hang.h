@@ -2,7 +2,6 @@
 #ifndef TWINLOG_RULES_HANG_H
 #define TWINLOG_RULES_HANG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TL_HANG_TIMEOUT                                                        \

@@ -5,6 +5,8 @@
  */
 #include "rules.h"
 
+#include <stdcountof.h>
+
 /* Three renewals of W5, and less than a node waits before it succeeds. */
 #define UNRENEWED (6 * TL_SECOND_MS)
 
@@ -291,7 +293,7 @@ takeover_keys_next (const struct tl_takeover *t)
 
   if (t->host.busy || t->fence != TL_FENCE_RESERVATION)
     return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
-  for (size_t s = 0; s < sizeof steps / sizeof *steps; s++)
+  for (size_t s = 0; s < countof (steps); s++)
     for (unsigned p = 0; p < t->n_pools; p++)
       if (is_due (t, steps[s], p))
         return (struct tl_decision){steps[s], TL_BECAUSE_NONE, p};

@@ -4,8 +4,6 @@
 
 #include "lib/fact.h"
 
-#include <stdbool.h>
-
 struct tl_links {
   /* The carrier of watch-link=.  TL_UNKNOWN: the parameter is not set.  TL_NO
    * also if the interface is down or does not exist.

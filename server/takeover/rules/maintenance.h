@@ -4,7 +4,6 @@
 #ifndef TWINLOG_RULES_MAINTENANCE_H
 #define TWINLOG_RULES_MAINTENANCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TL_MAINTENANCE_MOST (86400 * TL_SECOND_MS)

@@ -7,7 +7,6 @@
 #include "core/modes.h"
 #include "core/rounds.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum tl_network { TL_NET_LINK, TL_NET_CLIENTS, TL_NETWORKS };

@@ -6,7 +6,6 @@
 
 #include "lib/fact.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Counters of the work that a transaction group may be waiting for. */

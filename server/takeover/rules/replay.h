@@ -4,8 +4,6 @@
 #ifndef TWINLOG_RULES_REPLAY_H
 #define TWINLOG_RULES_REPLAY_H
 
-#include <stdbool.h>
-
 struct tl_dataset {
   bool zvol, mounted, readonly;
   bool encrypted;

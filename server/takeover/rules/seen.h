@@ -7,7 +7,6 @@
 
 #include "lib/fact.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TL_POOLS_MAX 64

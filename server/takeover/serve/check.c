@@ -8,6 +8,7 @@
 
 #include <libgen.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,7 +43,7 @@ is_masked (const char *unit)
   static const char *const places[] = {"etc", "run"};
   char target[PATH_MAX];
 
-  for (size_t i = 0; i < sizeof places / sizeof *places; i++)
+  for (size_t i = 0; i < countof (places); i++)
     if (realpath (host_path ("/%s/systemd/system/%s", places[i], unit),
                   target) &&
         strcmp (target, "/dev/null") == 0)
@@ -250,7 +251,7 @@ check_units (struct checking *checking)
       {"nfs", "service"},           {"address", "service"}};
   char unit[NAME_MAX + 64];
   /* Without an address, no client waits for the services. */
-  size_t n = checking->config->addresses.n ? sizeof units / sizeof *units : 1;
+  size_t n = checking->config->addresses.n ? countof (units) : 1;
 
   for (size_t i = 0; i < 2 * n; i++) {
     snprintf (unit, sizeof unit, "twinlog-%s@%s.%s", units[i / 2][0],

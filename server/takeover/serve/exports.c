@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -102,7 +103,7 @@ normalize (const char *typed)
     flavors += strncmp (option, "sec=", 4) == 0;
     if (is_by_flavor (option))
       last = stpcpy (stpcpy (last, " "), option);
-    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+    for (size_t i = 0; i < countof (defaults); i++)
       if (strcmp (option, defaults[i][0]) == 0)
         undone = defaults[i][1];
     for (unsigned i = n; i-- > 0;)

@@ -3,7 +3,6 @@
 #define TWINLOG_SERVE_EXPORTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define ZFS_EXPORTS "/etc/exports.d/zfs.exports" /* written from sharenfs */
 
@@ -18,7 +17,7 @@ struct export_lines {
     char *text, *directory;
     json_t *clients; /* the options of each, as typed */
     bool bad;
-  } * at;
+  } *at;
   unsigned n;
 };
 

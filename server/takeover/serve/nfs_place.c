@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -63,7 +64,7 @@ is_foreign (int directory)
   static const char *const names[] = {".", "cld", "statd", NFS_DATABASE};
   struct stat is;
 
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+  for (size_t i = 0; i < countof (names); i++)
     if (fstatat (directory, names[i], &is, AT_SYMLINK_NOFOLLOW) == 0 &&
         (is.st_uid != 0 || is.st_mode & (S_IWGRP | S_IWOTH)))
       return true;

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <pwd.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -137,7 +138,7 @@ copy_state (int from, int to)
   static const char *const all[] = {"cld", "statd", "statd/recent", "statd/sm",
                                     "statd/sm.bak"};
 
-  for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+  for (size_t i = 0; i < countof (all); i++)
     if (!nfs_copy_directory (from, to, all[i]))
       return false;
   return copy_file (from, to, SERVE_CONNECTIONS) &&

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <pwd.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -130,7 +131,7 @@ nfs_state_fill (int directory)
               renumber (statd);
   int error = errno;
 
-  for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+  for (size_t i = 0; i < countof (all); i++)
     if (all[i] != -1)
       close (all[i]);
   errno = error;

@@ -13,6 +13,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,7 +73,7 @@ awaits_mountd (void)
                                        "nfsd.fh", "nfsd.export"};
   bool awaits = false;
 
-  for (size_t i = 0; i < sizeof caches / sizeof *caches && !awaits; i++) {
+  for (size_t i = 0; i < countof (caches) && !awaits; i++) {
     int fd = open (host_path ("/proc/net/rpc/%s/channel", caches[i]),
                    O_RDONLY | O_CLOEXEC);
 

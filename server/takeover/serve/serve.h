@@ -14,7 +14,6 @@
 
 #include <limits.h>
 #include <net/ethernet.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

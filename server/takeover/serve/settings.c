@@ -5,6 +5,7 @@
 #include "lib/run.h"
 
 #include <netdb.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -79,7 +80,7 @@ serve_switch (const char *name, const char *preset)
                                       "false", "true", "off", "on",  "0", "1"};
   const char *value = serve_setting (name, preset);
 
-  for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+  for (size_t i = 0; i < countof (words); i++)
     if (strcasecmp (value, words[i]) == 0)
       return words[i % 2];
   return value;

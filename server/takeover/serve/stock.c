@@ -9,6 +9,7 @@
 #include "file/file.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -87,7 +88,7 @@ serve_generate (const char *configuration, const char *output)
             "systemctl stop twinlog-serving@%s.target\n"
             "Requires=" EXPORTS_UNIT "\n",
             volume, volume);
-  for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+  for (size_t i = 0; i < countof (units); i++) {
     snprintf (path, sizeof path, "%s/%s.d", output, units[i]);
     mkdir (path, 0755);
     snprintf (path, sizeof path, "%s/%s.d/" SERVE_STOCK_DROP_IN, output,

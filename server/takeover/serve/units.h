@@ -6,7 +6,6 @@
 
 #include "lib/fact.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define UNIT_NAME_SIZE 320

@@ -6,6 +6,7 @@
 
 #include "rules/write_through.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -52,7 +53,7 @@ obstacle_of (const struct tl_reported_write_through *told)
   static const enum tl_obstacle passing[] = {TL_OBSTACLE_NONE, TL_OBSTACLE_NODE,
                                              TL_OBSTACLE_BUSY};
 
-  for (size_t i = 0; i < sizeof passing / sizeof *passing; i++)
+  for (size_t i = 0; i < countof (passing); i++)
     if (strcmp (told->obstacle, tl_obstacle_word (passing[i])) == 0)
       return "";
   return told->obstacle;

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static _Alignas(
+static _Alignas (
     TL_BALLOT_BLOCK) unsigned char buffer[TL_BALLOT_RING * TL_BALLOT_BLOCK];
 
 int

@@ -42,7 +42,7 @@ struct disk {
 static const unsigned char *
 read_sector (struct disk *disk, uint64_t number)
 {
-  static _Alignas(4096) unsigned char buffer[SECTOR_MAX];
+  static _Alignas (4096) unsigned char buffer[SECTOR_MAX];
   ssize_t n =
       pread (disk->fd, buffer, disk->sector, (off_t)(number * disk->sector));
 

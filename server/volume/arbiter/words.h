@@ -4,7 +4,6 @@
 
 #include "lib/options.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct words_command {

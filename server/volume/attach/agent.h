@@ -8,8 +8,6 @@
 #include "attach/kernel.h"
 #include "attach/lock.h"
 
-#include <stdbool.h>
-
 struct agent {
   const char *volume;
   const char *control; /* path of the control socket */

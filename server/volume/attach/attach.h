@@ -13,7 +13,6 @@
 #ifndef TWINLOG_ATTACH_ATTACH_H
 #define TWINLOG_ATTACH_ATTACH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* As in twinlog(1).  A string is NULL if it was not given. */

@@ -4,7 +4,6 @@
 #ifndef TWINLOG_ATTACH_DEVICE_H
 #define TWINLOG_ATTACH_DEVICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <libnbd.h>
 #include <linux/nbd.h>
-#include <stdbool.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -96,7 +96,7 @@ flags_of (struct nbd_handle *nbd)
   };
   uint64_t flags = NBD_FLAG_HAS_FLAGS;
 
-  for (size_t i = 0; i < sizeof asked / sizeof asked[0]; i++)
+  for (size_t i = 0; i < countof (asked); i++)
     if (asked[i].is (nbd) == 1)
       flags |= asked[i].flag;
   return flags;

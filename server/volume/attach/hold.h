@@ -6,8 +6,6 @@
 
 #include "query/facts.h"
 
-#include <stdbool.h>
-
 /* Seconds. */
 struct hold_times {
   bool holds;         /* T11 applies */

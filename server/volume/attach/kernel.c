@@ -5,6 +5,7 @@
 #include <linux/nbd-netlink.h>
 #include <netlink/genl/ctrl.h>
 #include <netlink/genl/genl.h>
+#include <stdcountof.h>
 #include <stdio.h>
 
 static int
@@ -153,7 +154,7 @@ put_device (struct nl_msg *message, const struct kernel_device *device)
 
   if (device->index != KERNEL_ANY_DEVICE)
     code = nla_put_u32 (message, NBD_ATTR_INDEX, (uint32_t)device->index);
-  for (size_t i = 0; i < sizeof numbers / sizeof numbers[0] && code >= 0; i++)
+  for (size_t i = 0; i < countof (numbers) && code >= 0; i++)
     code = nla_put_u64 (message, numbers[i].attribute, numbers[i].value);
   if (code >= 0)
     code = nla_put_string (message, NBD_ATTR_BACKEND_IDENTIFIER,

@@ -4,7 +4,6 @@
 #ifndef TWINLOG_ATTACH_KERNEL_H
 #define TWINLOG_ATTACH_KERNEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

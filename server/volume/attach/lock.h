@@ -6,7 +6,6 @@
 
 #include "attach/rules.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -9,7 +9,6 @@
 #include "query/facts.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* What was true of the node while the device was last known to be served. */

@@ -1,6 +1,5 @@
 #include "attach/sectors.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define LEAST 512

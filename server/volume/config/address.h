@@ -2,7 +2,6 @@
 #ifndef TWINLOG_CONFIG_ADDRESS_H
 #define TWINLOG_CONFIG_ADDRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 

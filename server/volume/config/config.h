@@ -8,7 +8,6 @@
 #include "core/modes.h"
 #include "tls/tls.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,6 +3,7 @@
 #include "config/table.h"
 
 #include <fnmatch.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -65,7 +66,7 @@ tl_mistaken_nfs (const struct tl_parameters *p)
       "*[ \t,;:]/*", "*[ \t]*[! ][(,]r[ow][,)]*", "*[ \t][*@]*",
       "*[ \t][0-9]*.[0-9]*.[0-9]*.[0-9]*"};
 
-  for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+  for (size_t i = 0; i < countof (patterns); i++)
     if (fnmatch (patterns[i], p->config.serve_nfs, 0) == 0)
       return "expected one directory for the server's state, such as "
              "/tank/nfs-state; exports belong in sharenfs or /etc/exports";

@@ -7,7 +7,6 @@
 
 #include "config/config.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

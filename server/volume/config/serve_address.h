@@ -4,7 +4,6 @@
 
 #include <net/if.h>
 #include <netinet/in.h>
-#include <stdbool.h>
 
 #define SERVE_ADDRESSES 16 /* these fit into a parameter of the status */
 #define SERVE_LIST_SIZE 1200

@@ -3,10 +3,8 @@
 
 #define SECOND TL_TYPED_SECOND
 #define FIELD(field)                                                           \
-  {                                                                            \
-    offsetof (struct tl_node_config, field),                                   \
-        sizeof ((struct tl_node_config *)0)->field                             \
-  }
+  {offsetof (struct tl_node_config, field),                                    \
+   sizeof ((struct tl_node_config *)0)->field}
 #define WORDS(...)                                                             \
   .words = (const char *const[])                                               \
   {                                                                            \

@@ -1,6 +1,7 @@
 /* All parameters together: their defaults and their contradictions. */
 #include "config/table.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +64,7 @@ check_files (const struct tl_parameters *p, char *error, size_t error_size)
   const char *const values[] = {p->config.control, p->config.nbd,
                                 p->config.state, p->config.store,
                                 p->config.spool};
-  const unsigned n = sizeof paths / sizeof paths[0];
+  const unsigned n = countof (paths);
   char one[512], two[512];
 
   for (unsigned i = 0; i < n; i++)

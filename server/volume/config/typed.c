@@ -2,6 +2,7 @@
 #include "lib/line.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,7 +59,7 @@ tl_typed_odd (const char *text, char *space, size_t space_size)
 
     if (code == -1)
       return "there is a character that is not UTF-8; save or type it as UTF-8";
-    for (unsigned i = 0; i < sizeof odd / sizeof odd[0]; i++)
+    for (unsigned i = 0; i < countof (odd); i++)
       if (code >= odd[i].first && code <= odd[i].last &&
           (begins || !odd[i].quote)) {
         snprintf (space, space_size,

@@ -2,7 +2,6 @@
 #ifndef TWINLOG_CONFIG_TYPED_H
 #define TWINLOG_CONFIG_TYPED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -2,6 +2,7 @@
 #include "config/typed.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -126,7 +127,7 @@ tl_typed_time (uint64_t *nanoseconds, const char *text, const char *bare)
     return false;
   while (tl_typed_blank (*text))
     text++;
-  for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+  for (size_t i = 0; i < countof (units); i++)
     if (strcmp (*text ? text : bare, units[i].name) == 0) {
       number.power += units[i].power;
       return whole_part (&number, nanoseconds);
@@ -179,7 +180,7 @@ tl_typed_option_seconds (uint64_t *result, const char *text, uint64_t least,
   while (tl_typed_blank (*unit))
     unit++;
   number.power += 6;
-  for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+  for (size_t i = 0; i < countof (units); i++)
     if (strcmp (unit, units[i].name) == 0 && whole_part (&number, &time) &&
         time <= most / units[i].seconds && time * units[i].seconds >= least) {
       *result = time * units[i].seconds;

@@ -4,6 +4,7 @@
 #include "map.h"
 
 #include <xxhash.h>
+#include <stdcountof.h>
 
 /* Header layout: magic 4, type 1, flags 1, zero 2, session 8, view 8,
  * sequence 8, offset 8, length 4, payload 4, payload checksum 8, header
@@ -47,7 +48,7 @@ static const struct {
     [TL_RECORD] = {"record", SHAPE_SMALL},
 };
 
-#define TYPES (sizeof types / sizeof types[0])
+#define TYPES countof (types)
 
 const char *
 tl_frame_name (unsigned type)

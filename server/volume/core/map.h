@@ -6,7 +6,6 @@
 #ifndef TWINLOG_CORE_MAP_H
 #define TWINLOG_CORE_MAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TL_BLOCK 4096u

@@ -5,7 +5,6 @@
 #ifndef TWINLOG_CORE_VIEW_H
 #define TWINLOG_CORE_VIEW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

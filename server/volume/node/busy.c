@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <sched.h>
+#include <stdcountof.h>
 #include <sys/socket.h>
 
 /* A thread that gives its CPU away and has it back later than this, in
@@ -49,7 +50,7 @@ tl_busy_came (struct tl_busy *busy)
     past->misses = 0;
   else {
     past->skips = skips[past->misses];
-    past->misses += past->misses + 1 < sizeof skips / sizeof *skips;
+    past->misses += past->misses + 1 < countof (skips);
   }
   if (!soon)
     past->burst = past->count;

@@ -12,7 +12,6 @@
 
 #include "node/cpus.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum tl_busy_kind {

@@ -10,7 +10,6 @@
 #ifndef TWINLOG_NODE_CPUS_H
 #define TWINLOG_NODE_CPUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* All 0 at first. */

@@ -4,7 +4,6 @@
 #ifndef TWINLOG_NODE_FS_PROBE_H
 #define TWINLOG_NODE_FS_PROBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #include "lib/line.h"
 #include "lib/log.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

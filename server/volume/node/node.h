@@ -8,7 +8,6 @@
 #include "core/core.h"
 #include "config/config.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #include "node/spooling.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

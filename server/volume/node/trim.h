@@ -4,7 +4,6 @@
 #ifndef TWINLOG_NODE_TRIM_H
 #define TWINLOG_NODE_TRIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tl_node;

@@ -7,7 +7,6 @@
 #include "query/volume.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,6 +3,7 @@
 
 #include "core/core.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -84,7 +85,7 @@ pacemaker_conflicts (const struct pacemaker_rivals *rivals,
     say (opaque, line);
     n++;
   }
-  for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+  for (size_t i = 0; i < countof (units); i++) {
     snprintf (unit, sizeof unit, "twinlog-%s@%s", units[i], volume);
     if (!unit_is_on (unit))
       continue;

@@ -4,8 +4,6 @@
 #ifndef TWINLOG_QUERY_PACEMAKER_H
 #define TWINLOG_QUERY_PACEMAKER_H
 
-#include <stdbool.h>
-
 /* It has a file for each volume whose resource is started on this machine. */
 #define PACEMAKER_DIRECTORY "/run/twinlog.pacemaker"
 

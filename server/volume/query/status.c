@@ -308,7 +308,7 @@ bool
 status_sender (const char *control, struct ucred *who)
 {
   static const char request[] = "{\"command\":\"status\"}\n";
-  _Alignas(struct cmsghdr) char space[CMSG_SPACE (sizeof *who)];
+  _Alignas (struct cmsghdr) char space[CMSG_SPACE (sizeof *who)];
   char answer[65536], why[TL_WHY];
   struct msghdr message = {.msg_iov = &(struct iovec){answer, sizeof answer},
                            .msg_iovlen = 1,

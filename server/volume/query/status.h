@@ -7,7 +7,6 @@
 #include "lib/fields.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 

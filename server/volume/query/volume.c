@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -85,7 +86,7 @@ take_place (void *parameters, const char *key, const char *value, unsigned line,
 {
   static const char *const keys[] = {"name", "control", "store", "state"};
 
-  for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+  for (size_t i = 0; i < countof (keys); i++)
     if (tl_typed_compare (key, keys[i]) == 0)
       tl_parameters_line (parameters, "file", key, value, line, error,
                           error_size);

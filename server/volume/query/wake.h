@@ -5,7 +5,6 @@
 #define TWINLOG_QUERY_WAKE_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define WAKE_PATIENCE 1000 /* milliseconds: ages grow without an event */

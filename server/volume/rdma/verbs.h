@@ -8,7 +8,6 @@
 #ifndef TWINLOG_RDMA_VERBS_H
 #define TWINLOG_RDMA_VERBS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

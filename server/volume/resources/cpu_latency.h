@@ -6,7 +6,6 @@
 #ifndef TWINLOG_RESOURCES_CPU_LATENCY_H
 #define TWINLOG_RESOURCES_CPU_LATENCY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

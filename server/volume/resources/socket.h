@@ -3,7 +3,6 @@
 #ifndef TWINLOG_RESOURCES_SOCKET_H
 #define TWINLOG_RESOURCES_SOCKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

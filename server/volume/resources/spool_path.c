@@ -4,6 +4,7 @@
 #include "resources/saved_file.h"
 #include "spool/site.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -59,7 +60,7 @@ tl_spooling_check_name (const struct tl_node_config *config, char *error,
   tl_place_close (&spool);
   taken = has_name (&spool, config->control, "") ||
           has_name (&spool, config->nbd, "");
-  for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
+  for (size_t i = 0; i < countof (ends); i++)
     taken = taken || has_name (&spool, config->state, ends[i]);
   return taken ? tl_spooling_fail (
                      config->spool,

@@ -5,7 +5,6 @@
 #ifndef TWINLOG_RESOURCES_TCP_H
 #define TWINLOG_RESOURCES_TCP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -5,7 +5,6 @@
 #define TWINLOG_SPOOL_DISK_H
 
 #include <linux/aio_abi.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,7 @@
 /* So many zeroes at its beginning: nothing is there. */
 #define BLANK (1u << 20)
 
-_Static_assert(BLANK <= TL_SPOOL_RUN, "it is read at once");
+_Static_assert (BLANK <= TL_SPOOL_RUN, "it is read at once");
 
 static enum tl_spool_content
 refuse (const struct tl_spool *spool, const char *why, char *error,

@@ -46,7 +46,7 @@ struct tl_spool {
   struct tl_spool_before {
     uint64_t block;
     struct tl_spool_entry entry;
-  } * before; /* the first TL_SPOOL_CHANGES of them, as they were */
+  } *before; /* the first TL_SPOOL_CHANGES of them, as they were */
 
   struct tl_map free; /* blocks of the content that nothing above names */
   uint64_t lowest;    /* none below is free */

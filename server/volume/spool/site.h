@@ -4,7 +4,6 @@
 #ifndef TWINLOG_SPOOL_SITE_H
 #define TWINLOG_SPOOL_SITE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum tl_site_kind {

@@ -15,7 +15,6 @@
 #include "core/map.h"
 #include "core/view.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

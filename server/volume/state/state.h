@@ -6,7 +6,6 @@
 
 #include "core/view.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Read the record at PATH.  1: there is no file.  0: read.  -1: it cannot be

@@ -4,7 +4,6 @@
 #ifndef TWINLOG_STORE_BACKING_H
 #define TWINLOG_STORE_BACKING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

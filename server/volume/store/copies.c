@@ -5,7 +5,6 @@
 #include "copies.h"
 
 #include <linux/futex.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -12,7 +12,6 @@
 #include "core/map.h"
 #include "journal.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

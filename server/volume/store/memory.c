@@ -8,7 +8,7 @@
 #include "limit.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -53,7 +53,7 @@ arc_gives_back (const char *proc)
       size = value;
     else if (strcmp (name, "c_min") == 0)
       minimum = value;
-    for (unsigned i = 0; i < sizeof lists / sizeof *lists; i++)
+    for (unsigned i = 0; i < countof (lists); i++)
       if (strcmp (name, lists[i]) == 0)
         unused += value;
   }

@@ -14,7 +14,6 @@
 #include "core/kept.h"
 #include "core/map.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,6 +6,7 @@
 #include "tls/internal.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -239,8 +240,7 @@ tl_tls_shake (struct tl_tls *tls)
       tls->dialled ? hear_wish : tell_wish, finish};
   int r = 0;
 
-  while (tls->steps < sizeof steps / sizeof *steps &&
-         (r = steps[tls->steps](tls)) == 0)
+  while (tls->steps < countof (steps) && (r = steps[tls->steps](tls)) == 0)
     tls->steps++;
   if (r == 0)
     return TL_TLS_DONE;

@@ -6,7 +6,6 @@
 #ifndef TWINLOG_TLS_H
 #define TWINLOG_TLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 #include <time.h>

@@ -4,7 +4,6 @@
 #ifndef TL_ORACLE_HISTORY_H
 #define TL_ORACLE_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

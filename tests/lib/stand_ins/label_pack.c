@@ -1,7 +1,6 @@
 #include "label_pack.h"
 
 #include <endian.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

@@ -10,7 +10,6 @@
 #include <poll.h>
 #include <scsi/sg.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/file.h>

@@ -238,7 +238,7 @@ static const struct {
 
 #define N_MISHAPS (sizeof mishaps / sizeof *mishaps)
 
-_Static_assert(N_MISHAPS <= MISHAPS, "struct machines has a weight for each");
+_Static_assert (N_MISHAPS <= MISHAPS, "struct machines has a weight for each");
 
 /* Each seed has its own taste: some faults often, some never. */
 void

@@ -193,7 +193,7 @@ passthrough_scsi (int fd, struct scsi_command *command, struct tries *tries,
                       .cmdp = command->cdb,
                       .cmd_len = command->cdb_length,
                       .dxfer_direction = command->length == 0 ? SG_DXFER_NONE
-                                         : command->writes    ? SG_DXFER_TO_DEV
+                                         : command->writes ? SG_DXFER_TO_DEV
                                                            : SG_DXFER_FROM_DEV,
                       .dxferp = command->data,
                       .dxfer_len = command->length,

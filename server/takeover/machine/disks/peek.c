@@ -16,7 +16,7 @@
 
 #define PAGE 4096
 
-static _Alignas(PAGE) unsigned char buffer[PAGE];
+static _Alignas (PAGE) unsigned char buffer[PAGE];
 
 bool
 take_pile_slot (int fd, off_t first, short type)

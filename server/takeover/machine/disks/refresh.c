@@ -28,7 +28,7 @@
 #define PAUSE 100          /* milliseconds */
 #define RESCAN_LIMIT 60000 /* milliseconds; the caller has its own */
 
-static _Alignas(PAGE) unsigned char buffer[2 * PAGE];
+static _Alignas (PAGE) unsigned char buffer[2 * PAGE];
 
 static bool
 fill (int fd, uint64_t offset)

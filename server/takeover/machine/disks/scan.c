@@ -12,6 +12,7 @@
 
 #include <glob.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -54,7 +55,7 @@ struct job {
  */
 static const char *const stable[] = {"/dm-uuid-", "/wwn-", "/nvme-eui.",
                                      "/nvme-uuid.", "/nvme-nvme."};
-#define STABLE (sizeof stable / sizeof *stable)
+#define STABLE countof (stable)
 
 static unsigned
 rank_in_directory (const char *path)

@@ -163,8 +163,8 @@ change (struct exchange *exchange, unsigned action, uint64_t action_key,
                                                : htobe64 (exchange->keys.own),
                      htobe64 (action_key), htobe64 ((uint64_t)flags << 24)};
   struct scsi_command command = {
-      .cdb = {RESERVE_OUT, action,
-              registers || action == CLEAR ? 0 : SCSI_TYPE, [8] = sizeof list},
+      .cdb = {RESERVE_OUT, action, registers || action == CLEAR ? 0 : SCSI_TYPE,
+              [8] = sizeof list},
       .cdb_length = 10,
       .writes = true,
       .data = list,

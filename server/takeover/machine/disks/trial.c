@@ -40,7 +40,7 @@ static struct {
   unsigned sector; /* bytes */
 } job;
 
-static _Alignas(PAGE) unsigned char buffer[LABEL_SKIP + LABEL_BYTES];
+static _Alignas (PAGE) unsigned char buffer[LABEL_SKIP + LABEL_BYTES];
 
 static enum tl_result
 failed (const char *why)

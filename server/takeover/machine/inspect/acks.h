@@ -8,7 +8,6 @@
 #include "config/config.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ACKS_PATIENCE 120000 /* milliseconds, if a person waits */

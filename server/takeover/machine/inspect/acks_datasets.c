@@ -11,6 +11,7 @@
 
 #include <fnmatch.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 
 #define INHERITED "inherited from "
 #define PARAMETERS "/sys/module/zfs/parameters/"
@@ -259,7 +260,7 @@ find_parameters (const struct search *s)
       {"zfs_nocacheflush", "ZFS never flushes the disks' caches", false},
       {"zfs_zil_saxattr", "ZFS does not log extended attributes", true}};
 
-  for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++)
+  for (size_t i = 0; i < countof (parameters); i++)
     if (acks_parameter (parameters[i].name) ==
         (parameters[i].safe ? TL_NO : TL_YES))
       acks_add (s,

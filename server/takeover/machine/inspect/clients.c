@@ -4,6 +4,7 @@
 #include "serve/connections.h"
 
 #include <arpa/inet.h>
+#include <stdcountof.h>
 
 #define NFS_PORT 2049
 
@@ -80,7 +81,7 @@ inspect_clients (const struct requiring *r)
   FOR_REQUIRED (r->list, "nfs", setting)
     if (strcmp (require_text (setting, 1), "nfsd port") == 0)
       s.port = strtoul (require_text (setting, 2), NULL, 10) ?: NFS_PORT;
-  for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
+  for (size_t i = 0; i < countof (tables); i++) {
     char *table = connections_load (host_path ("%s", tables[i]));
 
     connections_each (table ?: "", NULL, judge, &s);

@@ -7,6 +7,7 @@
 #include "query/volume.h"
 
 #include <fnmatch.h>
+#include <stdcountof.h>
 
 /* Without the pools, their mount points may remain as empty directories. */
 static void
@@ -34,7 +35,7 @@ access_differs (const char *one, const char *other)
   static const char *const options[] = {",rw,", ",no_root_squash,",
                                         ",all_squash,"};
 
-  for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+  for (size_t i = 0; i < countof (options); i++)
     if (!strstr (one, options[i]) != !strstr (other, options[i]))
       return !strstr (one, ",sec=");
   return false;
@@ -156,7 +157,7 @@ inspect_servers (const struct subject *m, const json_t *served,
   char volume[NAME_MAX + 1];
   const json_t *item;
 
-  for (size_t i = 0; i < sizeof servers / sizeof *servers; i++) {
+  for (size_t i = 0; i < countof (servers); i++) {
     if (!require_owner (m, servers[i].units, volume))
       continue;
     FOR_REQUIRED (served, servers[i].name, item) {

@@ -41,7 +41,7 @@ walk (json_t *chains, const char *chain, unsigned levels)
     const char *target = json_string_value (json_array_get (rule, 2));
     unsigned does = action == FILTER_ACCEPT   ? ACCEPTS
                     : action == FILTER_RETURN ? RETURNS
-                    : action == FILTER_DROP   ? 0
+                    : action == FILTER_DROP ? 0
                                             : walk (chains, target, levels - 1);
 
     goes_on = json_is_false (json_array_get (rule, 0)) ||

@@ -8,7 +8,6 @@
 #include "lib/fact.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The first packet of the connection. */
 struct filter_packet {

@@ -19,7 +19,7 @@ struct answers {
     char question[POOL_NAME_SIZE + 128];
     char text[128];
     int number;
-  } * at;
+  } *at;
   unsigned n;
 };
 

@@ -3,6 +3,7 @@
 
 #include <glob.h>
 #include <mntent.h>
+#include <stdcountof.h>
 
 #define ZVOLS "/dev/zvol/"
 
@@ -34,7 +35,7 @@ resolve (const char *source, char device[PATH_MAX])
                                         {"PARTUUID=", "partuuid"},
                                         {"PARTLABEL=", "partlabel"}};
 
-  for (size_t i = 0; i < sizeof tags / sizeof *tags; i++) {
+  for (size_t i = 0; i < countof (tags); i++) {
     const char *value = after (source, tags[i][0]);
 
     if (!value)

@@ -9,6 +9,7 @@
 #include "lib/fields.h"
 
 #include <glob.h>
+#include <stdcountof.h>
 
 #define TARGET                                                                 \
   "/{etc,run,lib,usr/lib}/systemd/{system,generator}/"                         \
@@ -26,7 +27,7 @@ static const struct {
     {"exports rootdir", "/", false}, {"nfsd scope", "unset", false},
 };
 
-#define SETTINGS (sizeof settings / sizeof *settings)
+#define SETTINGS countof (settings)
 
 /* The names of the user's files in the target's directories of these KINDS. */
 static json_t *

@@ -3,6 +3,7 @@
 
 #include "resources/paths.h"
 
+#include <stdcountof.h>
 #include <unistd.h>
 
 static int
@@ -59,7 +60,7 @@ inspect_writes (const struct tl_node_config *config, struct inspection *into)
 
   if (config->state && in_force_node_user (config->control, &who))
     write_beside (config->state, who, TL_FINDING_UNWRITABLE, into);
-  for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+  for (size_t i = 0; i < countof (places); i++) {
     const char *directory = host_path ("%s", places[i].directory);
 
     snprintf (file, sizeof file, "%s/.twinlog", directory);

@@ -2,7 +2,6 @@
 #ifndef TWINLOG_MACHINE_ZFS_LISTING_H
 #define TWINLOG_MACHINE_ZFS_LISTING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,6 @@
 #ifndef TWINLOG_MACHINE_ZFS_TABLE_H
 #define TWINLOG_MACHINE_ZFS_TABLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ZFS_COLUMNS_MAX 16

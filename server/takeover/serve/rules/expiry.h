@@ -10,7 +10,6 @@
 
 #include "lib/fact.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

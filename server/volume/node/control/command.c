@@ -4,6 +4,7 @@
 #include "state/mark.h"
 
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -46,7 +47,7 @@ static const struct {
     {"undrain", TL_CMD_UNDRAIN, {{NULL, 0}}},
 };
 
-#define COMMANDS (sizeof commands / sizeof *commands)
+#define COMMANDS countof (commands)
 
 /* Read the options of COMMANDS[I] from OBJECT. */
 static int

@@ -10,7 +10,6 @@
 #define TWINLOG_NODE_CONTROL_CONTROL_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

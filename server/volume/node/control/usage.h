@@ -5,7 +5,6 @@
 #define TWINLOG_NODE_CONTROL_USAGE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct tl_usage {
   bool has_clients;

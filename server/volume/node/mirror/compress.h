@@ -10,7 +10,6 @@
 
 #include "core/frame.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #include "core/frame.h"
 #include "store/store.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef TWINLOG_NODE_MIRROR_SPLICE_H
 #define TWINLOG_NODE_MIRROR_SPLICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

@@ -9,7 +9,6 @@
 
 #include "blockdev/protocol.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

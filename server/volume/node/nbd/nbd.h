@@ -17,7 +17,6 @@
 
 #include "node/busy.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -6,7 +6,6 @@
 #define TWINLOG_NODE_NBD_PLAIN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 #include <sys/types.h>

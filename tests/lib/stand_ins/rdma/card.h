@@ -9,7 +9,6 @@
 #define STAND_IN_CARD_H
 
 #include <rdma/rdma_cma.h>
-#include <stdbool.h>
 
 enum fault {
   NONE,
@@ -28,7 +27,7 @@ extern struct card {
       byte, event;
   _Atomic uint32_t sent, completed, objects, hanging, connections, failed,
       events;
-} * card;
+} *card;
 
 /* The first byte of a packet. */
 enum packet { REQUEST, ACCEPT, REJECT, READY, MESSAGE, SILENCE };

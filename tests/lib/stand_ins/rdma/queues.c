@@ -14,7 +14,7 @@ static struct region {
   struct ibv_mr mr;
   int access;
   unsigned requests; /* that have not completed */
-} * regions[REGIONS];
+} *regions[REGIONS];
 
 struct channel {
   struct ibv_comp_channel channel;

@@ -10,7 +10,7 @@ static uint64_t now;
 
 #define after(seconds, expected)                                               \
   ck_assert_int_eq (                                                           \
-      tl_write_through_watch (&w, &t, now += (seconds)*TL_SECOND_MS),          \
+      tl_write_through_watch (&w, &t, now += (seconds) * TL_SECOND_MS),        \
       TL_LOGS_##expected)
 #define ends(obstacle) tl_write_through_ended (&w, TL_OBSTACLE_##obstacle, now)
 

@@ -7,8 +7,6 @@
 
 #include "core/core.h"
 
-#include <stdbool.h>
-
 #define BLOCKS 16u
 #define SIZE ((uint64_t)BLOCKS * TL_BLOCK)
 #define DEADLINE 1000000u /* microseconds */

@@ -463,11 +463,11 @@ END_TEST
  */
 START_TEST (kept_is_as_released)
 {
-  _Static_assert(offsetof (struct tl_kept, writes) == 24, "writes moved");
-  _Static_assert(offsetof (struct tl_kept, position) == 65560,
-                 "not at the end");
-  _Static_assert(sizeof (struct tl_kept) <= 17 * 4096,
-                 "it has grown by a page");
+  _Static_assert (offsetof (struct tl_kept, writes) == 24, "writes moved");
+  _Static_assert (offsetof (struct tl_kept, position) == 65560,
+                  "not at the end");
+  _Static_assert (sizeof (struct tl_kept) <= 17 * 4096,
+                  "it has grown by a page");
   ck_assert_uint_eq (sizeof (struct tl_kept), 65560 + 5 * sizeof (uint64_t));
 }
 END_TEST

@@ -16,7 +16,7 @@ static struct pending {
   uint64_t offset;
   bool refused; /* by the disk, though the page cache takes it for written */
   unsigned char bytes[SECTOR];
-} * pending;
+} *pending;
 static size_t n_pending, room;
 
 static unsigned char *

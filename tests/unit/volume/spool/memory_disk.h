@@ -4,7 +4,6 @@
 #ifndef TWINLOG_UNIT_MEMORY_DISK_H
 #define TWINLOG_UNIT_MEMORY_DISK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 extern struct memory_disk {

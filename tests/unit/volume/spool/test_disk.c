@@ -12,7 +12,7 @@
 #define STEP (3 * TL_BLOCK)
 #define PIECE (2 * TL_BLOCK)
 
-static _Alignas(TL_BLOCK) unsigned char bytes[TL_DISK_PIECES * PIECE + 1];
+static _Alignas (TL_BLOCK) unsigned char bytes[TL_DISK_PIECES * PIECE + 1];
 static struct tl_disk_piece pieces[TL_DISK_PIECES];
 
 static struct tl_disk

@@ -35,7 +35,7 @@ edit (const char *old, const char *new)
   memmove (at + strlen (new), at + strlen (old),
            strlen (at + strlen (old)) + 1);
   while (*new)
-    *at++ = *new ++;
+    *at++ = *new++;
 }
 
 static bool

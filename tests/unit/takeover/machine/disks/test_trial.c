@@ -45,7 +45,7 @@ static struct {
   _Atomic unsigned writes, harmful;
   unsigned opcode, action;
   uint64_t keys[2];
-} * seen;
+} *seen;
 
 /* NOLINTBEGIN(*-reserved-identifier,cert-dcl*): the linker's names. */
 __typeof__ (block_find) __wrap_block_find;
