@@ -38,11 +38,11 @@ def later(package):
     return f'{directory}.deb'
 
 
-def install(debian, package, option='--no-install-recommends'):
+def install(debian, package, option='--no-install-recommends', expect=0):
     """By default without the recommended mailer, which would start a daemon."""
     with open(package, 'rb') as file, open(debian.path(PATH), 'wb') as copy:
         copy.write(file.read())
-    return debian.run('apt-get', 'install', '-y', option, PATH)
+    return debian.run('apt-get', 'install', '-y', option, PATH, expect=expect)
 
 
 def mirrors(both):
@@ -69,7 +69,15 @@ def generates(debian):
 
 def upgraded(debian, both, package):
     """The nodes go on, as the processes that they were."""
-    output = install(debian, later(package))
+    package, path = later(package), debian.path('/etc/twinlog/other.conf')
+    for encoding in ('utf-8-sig', 'utf-16'):
+        with open(path, 'w', encoding=encoding, newline='\r\n') as file:
+            file.write('Gone@b = on\n# dead = 1\nSIZE=1M\n tls-peer = a=b\n')
+        output = install(debian, package, expect=100)
+        pair.equal(re.findall(r'other.conf: .* parameter (\S+);', output),
+                   ['gone='], f'the refusal in {output}')
+    os.unlink(path)
+    output = install(debian, package)
     pair.contains(output, ['go on with version', 'slog0-alpha.conf',
                            'slog0-beta.conf'], 'apt-get install')
     for node in both.nodes:
