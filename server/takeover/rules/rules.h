@@ -164,7 +164,12 @@ void takeover_hold_done (struct tl_takeover *takeover,
 /* Must the peer leave this machine's keys on the disks? */
 bool takeover_needs_key (const struct tl_takeover *takeover);
 
-/* takeover.c */
+/* import.c */
+
+/* The next step for a scanned POOL that this machine may take. */
+struct tl_decision takeover_import_next (const struct tl_takeover *t,
+                                         const struct tl_pool_facts *pool);
+struct tl_decision takeover_power_off (const struct tl_takeover *t);
 
 /* Has no other node been Primary since view CLAIM? */
 bool takeover_claim_holds (const struct tl_node_facts *node, uint64_t claim);
