@@ -47,8 +47,7 @@ add_gaps (json_t *notes, const char *control, const char *volume)
   if (!node)
     gap = "the node gives no status, so recent events may be missing";
   else if (!report_events (&is.own))
-    gap = "no events are recorded here: twinlog-pools@ does not run, or was "
-          "started by an earlier release";
+    gap = "no events are recorded here: twinlog-pools@ does not run";
   else if (!report_events (&is.peer))
     gap = "the other machine sends no events now, so its latest are missing";
   if (gap)
@@ -203,7 +202,7 @@ command_test_alert (const struct arguments *arguments)
   else
     status = send_test (&(struct alert){&file.config, events, node});
   if (status == TL_DONE && !records_events (node))
-    printf ("warning: real alerts need twinlog-pools@%s of this release, which "
+    printf ("warning: real alerts need twinlog-pools@%s, which "
             "does not report now\n",
             volume);
   if (status == TL_DONE && !archive_is_persistent ())

@@ -114,7 +114,7 @@ spool_of (const json_t *node, bool peer)
   return json_is_object (spool) ? command_word (spool, "state") : "none";
 }
 
-/* It is always off without takeover=, and in an earlier release. */
+/* It is always off without takeover=. */
 static const char *
 write_through_of (const json_t *node)
 {
@@ -149,7 +149,7 @@ value_of (const struct takeover_status *is, enum aspect aspect, bool peer)
     headline_of (is, clock_calendar (), &headline);
     return (int)headline.state;
   default:
-    if (is->write_through.applies != TL_YES || is->write_through.off)
+    if (!is->write_through.applies || is->write_through.off)
       return TL_NO;
     return is->write_through.on ? TL_YES : TL_UNKNOWN;
   }
@@ -183,9 +183,7 @@ describe (const json_t *node, const char *state, char *text, size_t size)
               is_of_peer (state) ? "peer-" : "",
               spool_of (node, is_of_peer (state)));
   if (wanted->aspect == VERDICT)
-    control_clean (string_in (node, "takeover-text")
-                       ?: "the node runs an earlier release",
-                   text, size);
+    control_clean (text_in (node, "takeover-text"), text, size);
   if (wanted->aspect == SERVICE) {
     struct takeover_status is = takeover_status_of (node);
     struct headline headline;

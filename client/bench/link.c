@@ -29,7 +29,7 @@ struct greeting {
   uint32_t size;  /* bytes, after each of which an answer is wanted */
 };
 #define MAGIC 0x544c4245u
-#define MAGIC_RDMA 0x544c4252u /* an earlier release hangs up */
+#define MAGIC_RDMA 0x544c4252u
 
 static void
 set_up (int fd)

@@ -40,7 +40,7 @@ is_file (const char *path, struct stat *file)
 }
 
 /* The file that WORD means: that of the volume WORD, or WORD itself.  If both
- * exist it is WORD, which scripts for earlier releases expect.
+ * exist it is WORD.
  */
 static const char *
 file_of (const char *word)

@@ -154,9 +154,6 @@ show_clients (const json_t *node, FILE *stream)
   fputc ('\n', stream);
 }
 
-/* A node of an earlier release has no `confirmed`, and its `complete` does not
- * say whether the peer has served since.
- */
 static const char *
 missing (const json_t *restored)
 {
@@ -253,7 +250,6 @@ show_trouble (const json_t *node, FILE *stream)
     fprintf (stream, "  trouble: %s\n", reason);
 }
 
-/* A node of an earlier release does not say. */
 static void
 show_next (const json_t *node, FILE *stream)
 {

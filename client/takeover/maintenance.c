@@ -47,12 +47,6 @@ check_maintenance (const struct arguments *arguments, char *error,
                           arguments->setting);
 }
 
-static bool
-is_earlier (const struct tl_agent_report *report)
-{
-  return report_is_fresh (report) && report->has_step && !report->has_order;
-}
-
 static int64_t
 seconds_left (const struct tl_agent_report *report)
 {
@@ -71,9 +65,6 @@ end_of (int64_t seconds, char text[40])
 static const char *
 peer_obstacle (const struct takeover_status *is)
 {
-  if (is_earlier (&is->peer))
-    return "runs an earlier release without maintenance, and still moves and "
-           "resets";
   if (!is->volume.facts.connected)
     return "is not connected, and obeys when it returns";
   return "has not confirmed, and learns of it when twinlog-pools runs there";
@@ -136,11 +127,8 @@ give_order (const char *volume, uint64_t seconds)
   if (decimal_in (reply, "number") != 0)
     return reply;
   command_complain (TL_FAILED, "%s",
-                    reply ? "nothing was changed: twinlog-pools runs an "
-                            "earlier release; see \"Upgrading\" in "
-                            "twinlog-guide(7)"
-                          : "twinlog-pools has not answered: see twinlog "
-                            "maintenance, or run this command on the peer");
+                    "twinlog-pools has not answered: see twinlog "
+                    "maintenance, or run this command on the peer");
   json_decref (reply);
   return NULL;
 }
@@ -151,7 +139,7 @@ is_settled (const struct takeover_status *is, uint64_t number)
 {
   if (is->own.order.number != number)
     return is->own.order.number > number;
-  if (!is->volume.facts.connected || is_earlier (&is->peer))
+  if (!is->volume.facts.connected)
     return true;
   return is->own.maintenance.reported ? is->own.maintenance.peer
                                       : is->peer.order.number == number;
@@ -176,7 +164,6 @@ await_peer (const struct arguments *arguments, uint64_t number)
   }
 }
 
-/* An earlier release has no maintenance to end. */
 static int
 change_state (const struct arguments *arguments, const char *volume)
 {
@@ -201,8 +188,7 @@ change_state (const struct arguments *arguments, const char *volume)
                                "another twinlog maintenance has replaced this "
                                "one: see twinlog maintenance %s",
                                volume);
-  else if (is.peer.order.number != number &&
-           (seconds || !is_earlier (&is.peer)))
+  else if (is.peer.order.number != number)
     status = command_complain (TL_FAILED, "%s on this machine; the peer %s",
                                state, peer_obstacle (&is));
   else if (!status_is_true (reply, "recorded"))

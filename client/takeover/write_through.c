@@ -64,11 +64,6 @@ is_cut_off (struct request *r, const json_t *node)
     return command_explain (true, r->why, sizeof r->why,
                             "this node is not connected to a primary: run the "
                             "command on the serving machine");
-  if (here ? report_is_fresh (&is.own) : report_is_fresh (&serving))
-    return command_explain (true, r->why, sizeof r->why,
-                            "twinlog-pools on %s runs an earlier release: see "
-                            "\"Upgrading\" in twinlog-guide(7)",
-                            name);
   return command_explain (true, r->why, sizeof r->why,
                           "twinlog-pools does not report on %s: run systemctl "
                           "start twinlog-pools@%s there",
@@ -169,13 +164,10 @@ find_volume (const struct arguments *arguments, struct request *r)
   } else if (status == TL_DONE && !tl_name_valid (r->volume))
     status = command_explain (TL_FAILED, r->why, sizeof r->why,
                               "the node gives no valid name: name the volume");
-  else if (status == TL_DONE && is.write_through.applies != TL_YES)
+  else if (status == TL_DONE && !is.write_through.applies)
     status = command_explain (
-        TL_FAILED, r->why, sizeof r->why, "%s",
-        is.write_through.applies == TL_NO
-            ? "write-through needs takeover=; see nbdkit-twinlog-plugin(1)"
-            : "the node runs an earlier release: upgrade and restart it while "
-              "it is the standby");
+        TL_FAILED, r->why, sizeof r->why,
+        "write-through needs takeover=; see nbdkit-twinlog-plugin(1)");
   json_decref (node);
   return status;
 }

@@ -108,8 +108,8 @@ static void
 twinlog_dump_plugin (void)
 {
   printf ("twinlog_version=%s\n", TWINLOG_VERSION);
-  printf ("twinlog_protocol_min=%u\n", TL_PROTOCOL_MIN);
-  printf ("twinlog_protocol_max=%u\n", TL_PROTOCOL_MAX);
+  printf ("twinlog_protocol_min=%u\n", TL_PROTOCOL);
+  printf ("twinlog_protocol_max=%u\n", TL_PROTOCOL);
   printf ("twinlog_block=%u\n", TL_BLOCK);
   printf ("twinlog_policies=error arbiter freeze continue\n");
 }

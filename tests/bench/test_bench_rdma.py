@@ -5,9 +5,7 @@ import json
 import os
 import re
 import shlex
-import socket
 import subprocess
-import threading
 
 from lib import pair, rdma
 from lib.pair import check, contains, equal
@@ -90,24 +88,6 @@ def test_reasons():
                  'the table')
 
 
-def test_earlier_release():
-    """It hangs up on an unknown greeting.  The volume is on RDMA, so the
-    figures of TCP are no base for a projection."""
-    def answer():
-        while True:
-            with server.accept()[0] as peer, peer.makefile('rb') as file:
-                magic, size = file.read(4), int.from_bytes(file.read(4), 'big')
-                while magic == b'TLBE' and len(file.read(size)) == size:
-                    peer.sendall(bytes(16))
-
-    link = Link(rdma='auto', deadline=60)
-    pair.wait_for(lambda: link.both.a.get('rdma')['device'], 'RDMA', 60)
-    server = socket.create_server(('127.0.0.1', link.port))
-    threading.Thread(target=answer, daemon=True).start()
-    result = link.only_tcp('no offer came')
-    equal(result['rows'][0]['projected'], None, 'the projection')
-
-
 def test_shown():
     def shown():
         path = os.path.join(pair.make_directory(), 'slog0.conf')
@@ -135,4 +115,4 @@ def test_shown():
 
 
 if __name__ == '__main__':
-    pair.main(test_side_by_side, test_reasons, test_earlier_release, test_shown)
+    pair.main(test_side_by_side, test_reasons, test_shown)

@@ -95,7 +95,6 @@ def test_rival():
     other.a.twinlog('switchover', expect=pair.DONE)
     says('other-not-ready', node=other.b)
     other.b.twinlog('switchover', expect=pair.DONE)
-    says('peer-may-reset')  # as an earlier release
     until(a.was_reset, 'the reset', reset={'announced': '0'})
 
 

@@ -249,24 +249,6 @@ def test_killed_while_registering():
     contains(site.a.verdict(), ['in progress'], 'the verdict')
 
 
-def test_earlier_standby():
-    """It admits nothing, and the pair stays ready."""
-    site = Site(deadline=5).start()
-    wait_for(lambda: READY in site.a.verdict(), 'the pair is ready', 3 * WAIT)
-    site.b.stop_agent()
-    report = site.b.node.get('machine')
-    del report['keys']
-    forget(site)
-
-    def warns():
-        site.b.node.ask({'command': 'report', 'report': report})
-        return 'not-held' in str(site.a.node.get('takeover-warnings'))
-    wait_for(warns, 'the warning', 2 * WAIT, 0.5)
-    check('unreserved' not in str(site.a.node.get('takeover-problems')),
-          'the disks count against the verdict')
-    equal(keys(site), [set()] * 3, 'the keys')
-
-
 def test_release():
     """When the last agent stops, but not while a machine is fenced."""
     site = Site(deadline=2, write_through='off').start()
@@ -317,5 +299,5 @@ if __name__ == '__main__':
               test_new_and_forgetful_disks, test_unfit_spare,
               test_disk_leaves_before_a_move, test_pause_when_admitted,
               test_crash_when_admitted, test_killed_while_registering,
-              test_earlier_standby, test_release, test_log_removed,
-              test_leftover_is_named, test_full_run)
+              test_release, test_log_removed, test_leftover_is_named,
+              test_full_run)

@@ -122,34 +122,6 @@ def test_write_through():
     pair.wait_for(lambda: site.logs() == ['OFFLINE'], 'write-through', 2 * WAIT)
 
 
-def test_earlier_peer():
-    """The test reports in place of the standby's agent."""
-    a, b = mounts.install(prepared()).start().nodes
-    zfs(a, 'create canmount=noauto sharenfs=rw=* tank/hand', 'share tank/hand')
-    verdict(a, 'ready')
-    report = b.node.get('machine')
-    b.stop_agent()
-
-    def without(key, condition, what):
-        del report[key]
-        request = {'command': 'report', 'report': report}
-        pair.wait_for(lambda: b.node.ask(request) and condition(), what, WAIT,
-                      0.5)
-
-    def knows_all():
-        return zfs(a, 'get twinlog:known tank') == f'tank\t{2**64 - 1}\n'
-    without('notes-known-datasets', knows_all,
-            'every future dataset counts as known')
-    without('follows-mount-notes',
-            lambda: a.node.get('takeover-reason') == 'export-unmounted',
-            'the finding')
-    b.power_cut()
-    a.stop_agent()
-    a.follow()
-    a.says('this machine serves', 2)
-    pair.stays(knows_all, 8, 'an absent peer counts as upgraded')
-
-
 if __name__ == '__main__':
     pair.main(test_carried, test_left_alone, test_not_carried, test_shutdown,
-              test_write_through, test_earlier_peer)
+              test_write_through)

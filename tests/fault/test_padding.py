@@ -1,30 +1,17 @@
-"""The zeroes at the end of a write are not sent to a peer that adds them, and
-both copies are the same."""
+"""The zeroes at the end of a write are not sent, and both copies are the
+same."""
 
 import random
-import struct
 
 from lib import frames, pair, proxy
 from lib.pair import KIB, MIB, check, equal
 
-PADDING = 4  # the feature
 # Bytes with content, and of the whole write.
 WRITES = ((4472, 8 * KIB), (300, 4 * KIB), (0, 4 * KIB), (1, 1), (0, 1),
           (64, 65), (4096, 4096), (70000, 128 * KIB), (5, MIB), (5, 2 * MIB))
 
 
-def without_feature(frame):
-    """A hello as a release without the feature sends it."""
-    if frame[4] != frames.HELLO:
-        return frame
-    payload = bytearray(frame[frames.SIZE:])
-    payload[15] &= ~PADDING
-    session, view, sequence, offset = struct.unpack('>QQQQ', frame[8:40])
-    return frames.frame(frames.HELLO, bytes(payload), frame[5], session, view,
-                        sequence, offset)
-
-
-def run(change, **parameters):
+def run(**parameters):
     """For each of WRITES, the bytes of payload that were sent."""
     both = proxy.ProxiedPair(compress='none', **parameters)
     sent = []
@@ -33,7 +20,7 @@ def run(change, **parameters):
         *_, data = frame
         if data[4] == frames.WRITE:
             sent.append(len(data) - frames.SIZE)
-        return change(data)
+        return data
     both.proxy.rule = rule
     both.create()
     client, counts = both.a.connect(), []
@@ -54,14 +41,10 @@ def run(change, **parameters):
 
 def test_left_out():
     for parameters in ({}, {'store': pair.make_directory('/dev/shm')}):
-        for count, (given, length) in zip(run(bytes, **parameters), WRITES):
+        for count, (given, length) in zip(run(**parameters), WRITES):
             check(given <= count <= min(length, given + 3 * 64),
                   f'{count} bytes were sent for {given} of {length}')
 
 
-def test_older_peer():
-    equal(run(without_feature), [length for _, length in WRITES], 'bytes sent')
-
-
 if __name__ == '__main__':
-    pair.main(test_left_out, test_older_peer)
+    pair.main(test_left_out)

@@ -162,17 +162,6 @@ def test_power_command():
     refuses(agents.Site(takeover=agents.POWER).start().a, 'only takeover=on')
 
 
-def test_earlier_agent():
-    site = agents.Site().start()
-    site.b.stop_agent()
-    report = site.b.node.get('machine')
-    del report['proof']
-    site.b.node.ask({'command': 'report', 'report': report})
-    wait_for(lambda: 'proof' not in site.a.node.get('peer-machine'),
-             'the report arrives')
-    refuses(site.a, 'upgrade both machines')
-
-
 # ---- Interruptions: each continues a proof that was halted ----
 
 def kill_command(site, command, resume):
@@ -213,6 +202,5 @@ def test_interruptions():
 
 if __name__ == '__main__':
     pair.main(test_good_disks, test_ignored_reservation, test_foreign_key,
-              test_without_abort, test_power_command, test_earlier_agent,
-              test_broken_paths, test_interruptions, test_replaced_disk,
-              test_two_at_once)
+              test_without_abort, test_power_command, test_broken_paths,
+              test_interruptions, test_replaced_disk, test_two_at_once)

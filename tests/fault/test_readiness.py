@@ -329,7 +329,7 @@ def test_parameters():
                           ('192.0.2.1/24 a', ['serve-address'])):
         equal(findings({'serve_address': '192.0.2.1/24 a, fd00::1/64 b'},
                        {'serve_address': theirs}), found, f'with {theirs}')
-    equal(findings({}, {'compress': 'none'}), [], 'with the earlier default')
+    equal(findings({}, {'compress': 'none'}), [], 'with none beside auto')
     equal(findings({'serve_address': '192.0.2.1/2 eth0'},
                    {'serve_address': '192.0.2.1/24 eth0', 'takeover': 'off',
                     'auto_promote': 'on', 'watch_link': None, 'deadline': 77}),

@@ -64,10 +64,10 @@ def test_status():
 
     shows_grace(a, b)
 
-    # The report of an earlier release, and that of a machine that is gone.
+    # A report that is not an agent's, and that of a machine that is gone.
     b.stop_agent()
-    b.node.ask({'command': 'report', 'report': {'pools': [], 'idle': True}})
-    equal(b.node.get('service')['nfs'], 'unknown', 'an earlier release')
+    b.node.ask({'command': 'report', 'report': {'pools': []}})
+    equal(b.node.get('service')['nfs'], 'unknown', 'without the key')
     a.power_cut()
     b.node.wait(WAIT, peer_role='Unknown')
     equal(b.node.get('peer-service')['pools'], None, 'pools of a lost peer')

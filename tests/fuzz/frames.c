@@ -182,8 +182,7 @@ fuzz_one (struct tl_reader *in)
                          .buffer = buffer,
                          .sum.state = XXH3_createState (),
                          .ask_at = UINT64_MAX,
-                         .session = true,
-                         .reports = true};
+                         .session = true};
   bool compresses = tl_get (in, 1) & 1, well = true;
   size_t piece = tl_get (in, 2) + 1, length = 0;
   const char *bad;

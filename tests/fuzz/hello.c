@@ -28,8 +28,7 @@ try_hello (const struct tl_reader *in)
   struct tl_hello hello;
 
   if (tl_hello_decode (&hello, in->at, in->left) == -1 ||
-      hello.version_min > TL_PROTOCOL_MAX ||
-      hello.version_max < TL_PROTOCOL_MIN) {
+      hello.version_min > TL_PROTOCOL || hello.version_max < TL_PROTOCOL) {
     HOLDS (!tl_features_offered (in->at, in->left));
     return;
   }
@@ -38,6 +37,8 @@ try_hello (const struct tl_reader *in)
   HOLDS (hello.role <= TL_PRIMARY && hello.data <= TL_COMPLETE);
   HOLDS ((hello.member | hello.arbiter | hello.gone | hello.reads) <= 1);
   HOLDS (hello.n_past <= TL_HISTORY && hello.n_waived <= TL_WAIVED);
+  if (hello.version_min != TL_PROTOCOL)
+    return; /* no node sends it again */
   compare (in, tl_hello_encode (&hello, again));
   HOLDS (tl_features_offer (&frame, in->at, again, TL_FEATURE_LZ4) == again);
   HOLDS (tl_features_offered (again, frame.payload) ==
@@ -83,7 +84,8 @@ fuzz_one (struct tl_reader *in)
 void
 fuzz_seeds (void)
 {
-  struct tl_hello hello = {.version_max = TL_PROTOCOL_MAX,
+  struct tl_hello hello = {.version_min = TL_PROTOCOL,
+                           .version_max = TL_PROTOCOL,
                            .volume = "v",
                            .node = "b",
                            .uuid = {{1}},
@@ -94,10 +96,9 @@ fuzz_seeds (void)
     hello.waived[i] = (struct tl_past){i + 1, 9};
   for (unsigned i = 0; i < TL_RUNS_MAX; i++)
     runs[i] = (struct tl_run){BLOCKS - 1 - 2 * i, 1};
-  for (unsigned i = 0; i < 2 * TL_PROTOCOL_MAX; i++) {
+  for (unsigned i = 0; i < 10; i++) {
     bool full = i % 2;
 
-    hello.version_min = 1 + i / 2;
     hello.view = seed_view (i);
     hello.n_past = full ? TL_HISTORY : 0;
     hello.n_waived = full ? TL_WAIVED : 0;

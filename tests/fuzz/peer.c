@@ -272,7 +272,6 @@ fuzz_seeds (void)
     struct tl_view view = seed_view (2);
 
     set_up (how);
-    l->hello.version_min = 1 + how % TL_PROTOCOL_MAX;
     seed_number (how, 1);
     seed_number (CONNECT, 1);
     seed_number (0, 1);

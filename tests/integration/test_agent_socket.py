@@ -4,12 +4,10 @@ import stat
 import subprocess
 import time
 import sys
-from pathlib import Path
 
 from lib import agents, confine, pair
 from lib.agents import SOCKET, WAIT, replies
-from lib.pair import check, contains, equal, wait_for
-from lib.releases import UNRESERVED, previous_package
+from lib.pair import contains, equal, wait_for
 
 LOSS = 'var/lib/twinlog/slog0.loss'
 CONNECT = '''import socket, sys
@@ -67,32 +65,5 @@ def test_restart():
         equal(command.returncode, pair.DONE, 'exit status')
 
 
-def test_earlier_agent():
-    """The package was upgraded, but the agents still run without a socket."""
-    pair.requires_program('dpkg-deb')
-    old = Path(pair.make_directory())
-    (old / 'deb').write_bytes(previous_package(UNRESERVED))
-    subprocess.run(['dpkg-deb', '-x', old / 'deb', old], check=True)
-    site = agents.Site(takeover=agents.POWER, on_hang=None)
-    for machine in site.nodes:
-        machine.write('bin/twinlog', agents.TWINLOG.replace(
-            pair.TWINLOG, f'{old}/usr/bin/twinlog'))
-    a, b = site.start().nodes
-    for machine in site.nodes:
-        machine.write('bin/twinlog', agents.TWINLOG)
-        check(not (machine.root / SOCKET).exists(), 'the agent has no socket')
-    said = a.program('twinlog', 'check', a.config)
-    check('not inspected again' not in said, said)
-    record_loss(site)
-    a.run('failover', '--acknowledge-loss')
-    check(not (b.root / LOSS).exists(), 'the record is removed')
-    a.run('move')
-    site.settle(b)
-    file = 'etc/twinlog/slog0.conf'
-    a.write(file, a.read(file).replace('= 1M', '= 2M'))
-    a.run('pools', '--leave')
-    check(b.node.get('mark')['drained'], 'drained for the new size')
-
-
 if __name__ == '__main__':
-    pair.main(test_callers, test_restart, test_earlier_agent)
+    pair.main(test_callers, test_restart)

@@ -134,7 +134,7 @@ arbiter-disks = {lun.partition}\n''')
     pair.wait_for(lambda: 'reload' in lun.run('read', user=NOBODY).stderr,
                   'the arbiter misses the helper')
     os.unlink(SOCKET)
-    equal(lun.state(user=NOBODY), ('ok', True), 'under an earlier release')
+    equal(lun.state(user=NOBODY), ('ok', True), 'without the unit')
     must(UNIT, 'reload', config, 'nobody')
     lun.grows(user=NOBODY)
     equal(pair.run([*NOBODY, 'test', '-r', lun.disk]).returncode, 1, 'access')

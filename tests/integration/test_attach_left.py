@@ -125,8 +125,7 @@ def test_other_agent():
 
 
 def test_service_manager():
-    """It has an agent of its own, in the place of the one that is there; which
-    may be one of an earlier version, that did not know of the process."""
+    """It has an agent of its own, in the place of the one that is there."""
     both, device = new_pair()
     both.create()
     device.remember(both.a)
@@ -134,11 +133,6 @@ def test_service_manager():
                           start_new_session=True) as agent:
         try:
             device.remember(both.a, agent.pid)
-            with open(device.memory) as file:
-                lines = file.readlines()
-            with open(device.memory, 'r+') as file:
-                file.writelines(lines[:-1])
-                file.truncate()
             pair.wait_for(lambda: pair.run(
                 ['flock', '-n', device.memory, 'true']).returncode != 0,
                           'the agent has its lock')

@@ -35,7 +35,7 @@ STATUS = {
     'arbiter-timeout-seconds': (int, float), 'takeover': str,
     'arbiter-answers': (bool, type(None)), 'arbiter-reason': str,
     'arbiter-shared': (bool, type(None)), 'arbiter-shared-reason': str,
-    'arbiter-comparing': bool, 'arbiter-old-peer': bool, 'arbiter-seeding': str,
+    'arbiter-comparing': bool, 'arbiter-seeding': str,
     'arbiter-reloaded-ns': (int, type(None)),
     'log-waits': bool, 'log-reason': str,
     'nbd-client-device': (int, type(None)), 'nbd-client-connections': int,

@@ -55,17 +55,5 @@ def test_recipe():
     wait_for(lambda: not state(a) and not state(b), 'the expiry', WAIT)
 
 
-def test_earlier_peer():
-    a, b = agents.Site().start().nodes
-    b.stop_agent()
-    report = b.node.get('machine')
-    del report['maintenance-order']
-    b.node.ask({'command': 'report', 'report': report})
-    contains(twinlog(a, 'maintenance', '5m', expect=pair.FAILED),
-             ['on this machine', 'earlier release'], 'the answer')
-    equal(state(a)['peer'], False, "the peer's obedience")
-    twinlog(a, 'maintenance', 'off')
-
-
 if __name__ == '__main__':
-    pair.main(test_recipe, test_earlier_peer)
+    pair.main(test_recipe)

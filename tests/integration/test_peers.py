@@ -166,7 +166,8 @@ def test_wrong_hello():
     both, client = lone_primary()
     for changes, words in (
             ({'version_min': 98, 'version_max': 99}, ['version']),
-            ({'version_min': 0, 'version_max': 0}, ['version']),
+            ({'version_max': 4}, ['before 0.12.0', 'upgrade']),
+            ({'features': 32}, ['before 0.12.0', 'upgrade']),
             ({'volume': 'slog9'}, ['volume', 'slog9']),
             ({'size': 32 << 20}, ['size']),
             ({'node': 'a'}, ['node=', 'both nodes']),

@@ -158,7 +158,7 @@ def test_versions():
              1, None)
     for number, (sent, shown) in enumerate((
             *(({'version': text}, None) for text in wrong),
-            ({}, 'before-0.9.0'), ({'version': '1' * 31}, '1' * 31),
+            ({}, None), ({'version': '1' * 31}, '1' * 31),
             ({'version': '1.0.0~rc1'}, '1.0.0~rc1'))):
         payload = json.dumps({'parameters': {}, 'machine': {'number': number},
                               'age': 0, **sent}).encode()
@@ -193,29 +193,8 @@ def test_no_sign_of_life():
     pair.wait_for(silent, 'the session ends', 20)
 
 
-def test_earlier_release():
-    """A peer whose hello does not offer reports gets none."""
-    both = proxy.ProxiedPair(size='1M')
-    kinds = []
-
-    def rule(frame):
-        kinds.append(frame.kind)
-        if frame.kind != 'hello':
-            return proxy.PASS
-        hello = frame.data[frames.SIZE:]
-        return frames.frame(frames.HELLO, hello[:8] + bytes(8) + hello[16:],
-                            session=int.from_bytes(frame.data[8:16], 'big'))
-    both.proxy.rule = rule
-    report(both.create().a, STEP)
-    both.a.connect().pwrite(bytes(pair.BLOCK), 0)
-    pair.check('report' not in kinds, 'one was sent')
-    both.b.wait(peer_parameters=None, peer_machine=None,
-                peer_version='before-0.9.0')
-
-
 if __name__ == '__main__':
     if frames.xxhash is None:
         pair.skip('Python has no xxhash')
     pair.main(test_parameters, test_life, test_refused, test_rate,
-              test_malformed, test_versions, test_no_sign_of_life,
-              test_earlier_release)
+              test_malformed, test_versions, test_no_sign_of_life)

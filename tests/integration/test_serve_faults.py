@@ -259,28 +259,6 @@ def test_times():
     equal(restart(server), (10, 20), 'the times of nfs.conf')
 
 
-def test_earlier_release():
-    """Its grace period is 60 seconds, and it leaves no record of its lease.
-    Another Ethernet address stands for the other machine."""
-    move = 'ip link set eth0 address 02:00:00:00:00:01'
-    server, upgraded = prepared(), prepared()
-    for machine in (server, upgraded):
-        sh(machine, f'mkdir -p {STATE}/cld; touch {STATE}/cld/main.sqlite')
-    start(server)
-    equal(restart(server), (60, 90), 'the times with an earlier peer')
-    sh(server, move)
-    for _ in range(2):
-        equal(restart(server), (90, 90), 'the times after a move')
-
-    # The package is replaced while the earlier release's server runs.
-    sh(upgraded, 'mkdir /run/twinlog-nfs; ln -s slog0 /run/twinlog-nfs/volume;'
-       f' echo 8 >{NFSD}/threads; echo 10 >{NFSD}/nfsv4leasetime')
-    upgraded.serve('stop-nfs')
-    sh(upgraded, move)
-    start(upgraded)
-    equal(read(upgraded, f'{NFSD}/nfsv4leasetime'), '90\n', 'the lease')
-
-
 def add_client(server, name, address, status, seconds, states=(OPEN,)):
     sh(server, f'mkdir -p /proc/fs/new {NFSD}/clients; : >/proc/fs/new/ctl')
     server.write('/proc/fs/new/info', f'clientid: 0x1\n'
@@ -360,4 +338,4 @@ if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
               test_two_faults, test_two_interfaces, test_private_rpcbind,
               test_only_v4, test_no_needless_stop, test_expiry, test_awaited,
-              test_times, test_slow_stop, test_earlier_release)
+              test_times, test_slow_stop)

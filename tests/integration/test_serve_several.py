@@ -106,7 +106,7 @@ def test_one_is_missing():
 def test_reload():
     server, client = connected()
     add_network(server, client)
-    # The stop of an earlier release leaves this file.
+    # A stop leaves this file.
     server.write('/run/twinlog-slog0.address-list', f'{ENTRIES[SIX]}\n')
     server.serve('reload-address')
     equal(held(server), set(), 'addresses of a standby')
@@ -133,7 +133,7 @@ def test_reload():
 
 
 def test_without_a_keeper():
-    """The unit had no address at its start, or is of an earlier release."""
+    """The unit had no address at its start."""
     server, _ = connected()
     sh(server, 'mkdir -p /run/systemd/system')
     server.write('/run/bin/systemctl',

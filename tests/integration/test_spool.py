@@ -1,9 +1,6 @@
 """The parameters of the spool, `twinlog check`, and what status says of it."""
 
-import json
 import os
-import socket
-import threading
 
 from lib import pair, spooled
 from lib.disks import content, partition
@@ -100,30 +97,6 @@ def test_partition():
         both.stop()
 
 
-def test_earlier_release():
-    """A node that knows no spool: the command says so, and asks no more."""
-    node = pair.Pair().a
-    asked = []
-    with socket.socket(socket.AF_UNIX) as listener:
-        listener.bind(node.control)
-        listener.listen()
-
-        def answer():
-            with listener.accept()[0] as client:
-                asked.append(client.recv(4096))
-                client.sendall(b'{"status": 0, "node": {"name": "slog0"}}\n')
-        thread = threading.Thread(target=answer, daemon=True)
-        thread.start()
-        result = pair.run([pair.TWINLOG, '--control', node.control, 'promote',
-                           '--restored'])
-        thread.join(10)
-    pair.equal(result.returncode, pair.USAGE, 'exit status')
-    pair.equal(len(result.stderr.splitlines()), 1, f'lines: {result.stderr}')
-    pair.contains(result.stderr, ['earlier release', '--restored'], 'promote')
-    pair.equal([json.loads(line) for line in asked], [{'command': 'status'}],
-               'what the node was asked')
-
-
 def test_status():
     both = spooled.make()
     told = both.a.path('told')
@@ -156,4 +129,4 @@ def test_status():
 
 if __name__ == '__main__':
     pair.main(test_values, test_other_content, test_no_room, test_partition,
-              test_earlier_release, test_status)
+              test_status)

@@ -6,7 +6,6 @@ import os
 import signal
 
 from lib import link, pair
-from lib.earlier import Earlier
 from lib.pair import FAILED, REFUSED, UNREACHABLE, USAGE
 
 SCRIPTS = os.path.join(os.environ['TWINLOG_SOURCE'], 'scripts')
@@ -144,16 +143,6 @@ def test_nothing_to_wait_for():
         both.stop()
 
 
-def test_earlier_node():
-    """Its status tells less: it runs on until it is started again."""
-    both = pair.Pair(deadline=1, arbiter=False).create()
-    both.a.pause()
-    result = run('twinlog-failover', Earlier(both.b, 'may-promote-fenced'),
-                 '--fence', 'true', '--socket', '/nonexistent')
-    pair.equal(both.b.get('role'), 'Primary', f'role, {result.stderr}')
-    both.a.signal(signal.SIGCONT)
-
-
 def test_fencing_comes_second():
     """With an arbiter the role comes first, and the fencing is not forgotten
     when it failed and the command is run again; nor when nobody reads what is
@@ -236,8 +225,6 @@ def test_nobody_reads():
 if __name__ == '__main__':
     pair.main(test_usage, test_primary_lives, test_no_data, test_only_the_link,
               test_restarted, test_fencing, test_nothing_to_wait_for,
-              test_earlier_node,
-              test_fencing_comes_second,
-              test_move_refused,
+              test_fencing_comes_second, test_move_refused,
               test_move_exports_first, test_move_without_arbiter,
               test_nobody_reads)

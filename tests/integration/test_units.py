@@ -10,7 +10,6 @@ import signal
 import subprocess
 
 from lib import pair
-from lib.earlier import Earlier
 from lib.pair import DONE, FAILED
 from lib.pools import Machine
 
@@ -76,9 +75,8 @@ def test_reboot():
     """The pool goes with the role, if not at once then when writes go on; and
     the node that stays goes on alone once the other one was stopped, not where
     it has died."""
-    for release in (lambda node: node, Earlier):
-        both = pair.Pair(arbiter=False, deadline=1).create()
-        reboot(both, *(Follower(release(node)).follow() for node in both.nodes))
+    both = pair.Pair(arbiter=False, deadline=1).create()
+    reboot(both, *(Follower(node).follow() for node in both.nodes))
 
 
 def reboot(both, a, b):

@@ -107,11 +107,10 @@ class Machine:
                        f'{reads}{" 0" * 16}\n')
 
     def environment(self):
-        """TMPDIR leads the locks of an earlier release to the same place."""
         stand_ins = file_disks.stand_ins(self.name)
         return {**pair.environment(), **stand_ins,
                 'PATH': f'{self.root}/bin:{stand_ins["PATH"]}',
-                'TWINLOG_SYSROOT': str(self.root), 'TMPDIR': f'{self.root}/run',
+                'TWINLOG_SYSROOT': str(self.root),
                 'TWINLOG_COMMAND': f'{self.root}/bin/twinlog'}
 
     def words(self, script, *options):

@@ -9,7 +9,6 @@ file next to it, which Disk.state reads and Disk.change writes.
 A preloaded library presents the text as binary labels.  The disk has 1 TiB,
 unless the file was extended to 1 MiB or more.  Reads hang while the text is
 "hang", and are slow with the pair delay_ms.  The library also answers SG_IO.
-Only earlier releases run the stand-ins of zdb and sg_persist.
 """
 
 import ctypes

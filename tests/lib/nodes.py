@@ -32,12 +32,10 @@ except ImportError:
 PLUGIN = built('plugins/twinlog/nbdkit-twinlog-plugin.so')
 DONE, FAILED, USAGE, REFUSED, UNREACHABLE, TIMED_OUT = range(6)
 
-# Said while a view is being agreed, or another command is in progress.  Both
-# lists include the words of earlier releases.
-TRY_AGAIN = ('is being agreed', 'another command is', 'just being agreed')
+# Said while a view is being agreed, or another command is in progress.
+TRY_AGAIN = ('is being agreed', 'another command is')
 # ... and where somebody was too slow, for which a busy machine is enough.
-TOO_SLOW = ('no answer from the arbiter', 'no answer of the arbiter',
-            'within the deadline')
+TOO_SLOW = ('no answer from the arbiter', 'within the deadline')
 # What a node goes on with once the command has timed out.  Of those that are
 # refused where they were done already: what status shows then.
 GOES_ON = {

@@ -21,8 +21,7 @@ PROGRAMS = {
     'vm': [str(ROOT / 'tests/vm/build'), '--built', str(BUILD)],
     'disk': [str(ROOT / 'tests/vm/debian')],
     'package': [sys.executable, '-m', 'lib.packaged'],
-    'previous': [sys.executable, '-m', 'lib.releases', 'previous'],
-    'unreserved': [sys.executable, '-m', 'lib.releases', 'unreserved'],
+    'previous': [sys.executable, '-m', 'lib.releases'],
 }
 # Tests would soon wait for these, so they do not get idle priority.
 URGENT = ('build-vm', 'build-vm-ublk', 'build-disk', 'build-package')

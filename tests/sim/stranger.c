@@ -85,10 +85,10 @@ change_hello (struct sim *sim, struct node *to, struct strange *given)
   given->refused = true;
   switch (rng_below (&sim->rng, 11)) {
   case 0:
-    hello.version_min = hello.version_max = TL_PROTOCOL_MAX + 1;
+    hello.version_min = hello.version_max = TL_PROTOCOL + 1;
     break;
   case 1:
-    hello.version_min = hello.version_max = TL_PROTOCOL_MIN - 1;
+    hello.version_min = hello.version_max = TL_PROTOCOL - 1;
     break;
   case 2:
     memcpy (hello.volume, "slog1", sizeof "slog1");

@@ -21,7 +21,7 @@ is_requested (struct watcher *w)
   int64_t own = in->requests, theirs = in->peer_requests;
 
   in->requests = machine_count_inspections (false);
-  if (peer->takes_requests)
+  if (peer->has_step)
     in->peer_requests = peer->requests;
   return own != in->requests || theirs != in->peer_requests;
 }
@@ -294,7 +294,7 @@ inspector_report (const struct watcher *w, struct report_draft *draft)
   const struct inspector *in = &w->inspector;
   struct tl_agent_report *report = &draft->is;
 
-  report->follows_notes = report->notes_known = true; /* see mounts.c */
+  report->follows_notes = report->notes_known = true;
   report->requests = in->requests;
   report->requirements =
       require_report (&in->own, &w->a->required, listener (w->a));

@@ -10,7 +10,7 @@ owes_list (const struct agent *a)
 {
   const struct tl_agent_report *own = report_of_own_agent (a);
 
-  return own->has_imports && a->facts.node.peer_role == TL_PRIMARY &&
+  return own->has_step && a->facts.node.peer_role == TL_PRIMARY &&
          (!own->imports.complete || own->quiet != TL_YES ||
           own->view != a->facts.node.view);
 }

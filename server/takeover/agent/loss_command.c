@@ -155,8 +155,8 @@ acknowledge_there (struct agent *a)
 
   if (!announce (a, "acknowledging on the other machine: %s", loss_of_peer (a)))
     return TL_DONE;
-  while (machine_request (REQUEST_ACKNOWLEDGE_LOSS, 0) &&
-         machine_now () < until) {
+  while (machine_now () < until) {
+    machine_request (REQUEST_ACKNOWLEDGE_LOSS, 0);
     machine_await_node ();
     node_look (a);
     if (a->facts.peer.current && !loss_of_peer (a))

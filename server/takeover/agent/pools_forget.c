@@ -59,8 +59,7 @@ goal_forget_pool (struct agent *a)
   if (!announce (a, "waiting until twinlog-pools has forgotten pool %s", name))
     return TL_DONE;
   for (; machine_now () < until; machine_await_node ()) {
-    if (!machine_request (REQUEST_FORGET_POOL, guid))
-      return stop (TL_FAILED, "cannot reach twinlog-pools: %m");
+    machine_request (REQUEST_FORGET_POOL, guid);
     node_look (a);
     if (is_forgotten (a, guid))
       return stop (TL_DONE, "done");

@@ -29,7 +29,7 @@ request_stands (const struct agent *a, enum request_kind kind, uint64_t pool)
 bool
 inspect_is_offered (const struct tl_agent_report *report)
 {
-  return report->takes_requests && report_is_fresh (report);
+  return report->has_step && report_is_fresh (report);
 }
 
 /* Does the agent of REPORT owe an inspection, if it has ANSWERED the request?

@@ -32,10 +32,7 @@ resize_prepare (struct agent *a)
       !announce (a, "size= has changed: requesting write-through"))
     return;
   a->must_drain = true;
-  if (!machine_request (REQUEST_RESIZE, 0)) {
-    tl_log (TL_WARNING, "cannot request write-through: %m");
-    return;
-  }
+  machine_request (REQUEST_RESIZE, 0);
   for (; is_awaited (a) && machine_now () < until; node_look (a)) {
     machine_request (REQUEST_RESIZE, 0);
     machine_await_node ();

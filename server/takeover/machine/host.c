@@ -110,8 +110,6 @@ machine_tell_manager (bool ready, const char *text)
     memcpy (told, line, sizeof told);
 }
 
-/* WatchdogSec= in the unit would also apply to a daemon of an earlier release.
- */
 void
 machine_keep_alive (int64_t limit)
 {

@@ -149,9 +149,9 @@ int64_t machine_count_inspections (bool adding);
 /* ---- requests.c and listener.c: from a command to the watcher ---- */
 
 /* The request lasts until it is withdrawn, or either process ends.  Repeat the
- * call to reach a watcher that has restarted.  False with errno.
+ * call to reach a watcher that was away.
  */
-bool machine_request (enum request_kind kind, uint64_t pool);
+void machine_request (enum request_kind kind, uint64_t pool);
 void machine_withdraw (enum request_kind kind);
 
 /* The number of the request, as machine_count_inspections. */

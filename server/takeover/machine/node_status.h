@@ -1,4 +1,4 @@
-/* What the agent needs of the JSON status of a node of any release. */
+/* What the agent needs of the JSON status of a node. */
 #ifndef TWINLOG_MACHINE_NODE_STATUS_H
 #define TWINLOG_MACHINE_NODE_STATUS_H
 

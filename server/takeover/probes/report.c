@@ -20,8 +20,7 @@ static const struct {
   const char *word, *text;
 } limits[TL_LIMITS] = {
     [TL_LIMIT_NONE] = {"", ""},
-    [TL_LIMIT_OFF] = {"off", "a node has detection=deadline, or is of an "
-                             "earlier release"},
+    [TL_LIMIT_OFF] = {"off", "a node has detection=deadline"},
     [TL_LIMIT_NO_NETWORK] = {"no-network",
                              "probes need serve-address= or watch-link=, and "
                              "each machine's own address on that interface"},

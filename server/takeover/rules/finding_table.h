@@ -19,10 +19,9 @@ FINDING (TL_FINDING_NO_PRIMARY, "no-primary", PREVENTS, NONE, TL_IS_UNMAILED,
          "neither node is Primary", "see action: in twinlog status VOLUME")
 FINDING (TL_FINDING_ONE_COPY, "one-copy", PREVENTS, NONE, TL_IS_UNMAILED,
          "only one node has every acknowledged write", "wait for the resync")
-FINDING (TL_FINDING_OLD_PEER, "old-peer", UNKNOWN, UNKNOWN, 0,
+FINDING (TL_FINDING_NO_PEER_REPORT, "no-peer-report", UNKNOWN, UNKNOWN, 0,
          "the peer has not sent its parameters",
-         "if it runs an earlier release, upgrade and restart it while it is "
-         "the standby (twinlog move)")
+         "if this lasts, check the replication link")
 FINDING (TL_FINDING_PARAMETERS_CONFLICT, "parameters-conflict", PREVENTS, NONE,
          0, "the nodes disagree on a parameter that a takeover needs",
          "correct the file, and reload that node; if that asks for a restart, "

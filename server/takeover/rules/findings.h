@@ -22,7 +22,7 @@ enum tl_weight {
 };
 
 enum tl_finding_flag {
-  /* A node of an earlier release assumes that an unknown finding may prevent a
+  /* A node assumes that a finding of a later release may prevent a
    * takeover.  So a report has this warning under the key "advisories", in
    * which unknown words are ignored.  Every new warning needs this flag.
    */

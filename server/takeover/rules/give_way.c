@@ -33,7 +33,7 @@ offers_all (const struct tl_peer_seen *peer)
   return !peer->partial && peer->report.reach == TL_REACH_ALL;
 }
 
-/* Two parts of the clients cannot be compared.  A release that does not tell
+/* Two parts of the clients cannot be compared.  A peer that has not told
  * whether it would serve any export gets a move, but no reset.  The sentinel
  * knows nothing of the clients.
  */

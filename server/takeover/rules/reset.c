@@ -41,7 +41,7 @@ add_signs (const struct tl_node_facts *node, struct signs *signs)
   signs->announced_first |= rival->announced && rival->first;
   signs->ousted |= ousted;
   signs->ousted_first |= ousted && rival->first;
-  signs->silent |= rival->age >= TL_REPORT_VALID || rival->earlier;
+  signs->silent |= rival->age >= TL_REPORT_VALID;
 }
 
 /* The peer's announcement for this volume, or 0. */
@@ -73,7 +73,7 @@ static struct tl_decision
 by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
 {
   bool announces = t->task.goal == TL_GOAL_WATCH;
-  bool heeded = t->peer.report.heeds_resets;
+  bool heeded = t->peer.report.has_step;
 
   if (any_is_maintained (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_MAINTENANCE);
@@ -106,7 +106,6 @@ static bool
 must_ask (const struct tl_takeover *t, struct signs signs)
 {
   return t->peer.current && t->peer.age < ANSWERS &&
-         t->peer.report.heeds_resets &&
          (!peer_serves (&t->node) || signs.has_pool);
 }
 

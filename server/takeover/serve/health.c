@@ -93,7 +93,6 @@ health_remove (const char *volume, enum service service)
   unlink (path_of (volume, service));
 }
 
-/* Also true of a service that an earlier release started, without a record. */
 static bool
 is_started (const char *volume, enum service service)
 {

@@ -1,7 +1,6 @@
 /* Records the clients' TCP connections, and tickles them after a move.  The
  * file has lines of SERVER-PORT CLIENT CLIENT-PORT, below a heading "#
- * ADDRESS/PREFIX #". An earlier release skips a heading of that form, and
- * writes none.
+ * ADDRESS/PREFIX #".  Lines before any heading apply to every address.
  */
 #include "serve/nfs.h"
 #include "serve/connections.h"

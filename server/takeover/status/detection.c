@@ -45,8 +45,7 @@ death_json (const struct tl_status_input *in,
     snprintf (text, sizeof text, "%g s, by silence on both networks", fast);
   } else {
     snprintf (text, sizeof text, "%g s, by the deadline: %.400s", slow,
-              way ? way->text
-                  : "an agent does not run, or is of an earlier release");
+              way ? way->text : "an agent does not run");
   }
   return json_pack ("{s:s, s:f, s:o, s:o}", "by", tl_detection_word (by),
                     "seconds", by == TL_BY_DEADLINE ? slow : fast, "reason",

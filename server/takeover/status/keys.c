@@ -84,9 +84,7 @@ service_json (const struct tl_agent_report *report)
   const struct tl_reported_services *is;
   struct tl_agent_report none;
 
-  /* An old report says nothing about now.  One of an earlier release has no
-   * "nfs", and may omit an imported pool.
-   */
+  /* An old report says nothing about now, and only an agent's has "nfs". */
   if (!report_is_fresh (report) || !report->services.nfs[0]) {
     agent_report_decode (NULL, &none);
     report = &none;

@@ -30,15 +30,13 @@ report_facts (const struct tl_agent_report *report, uint64_t view,
   facts->reports = report->current;
   facts->report_age = report->age;
   facts->state = report->found.set;
-  facts->inspected =
-      inspection->valid && report->has_view && report->view == view;
+  facts->inspected = inspection->valid && report->view == view;
   facts->inspection_age = report_inspection_age (report);
   facts->findings = inspection->found.set;
   facts->host_id = inspection->host_id;
   facts->disks = inspection->disks;
   facts->disks_digest = inspection->disks_digest;
   facts->multihost = inspection->multihost == TL_YES;
-  facts->compares = report->requirements.reported;
   facts->required = report->requirements.offered;
   facts->checked = inspection->checked;
 }
@@ -49,7 +47,6 @@ report_rival (const struct tl_agent_report *report, bool first)
   return (struct tl_rival){.has_pool = report_has_pool (report),
                            .hangs = report->hang.pool_for >= STANDS_STILL,
                            .announced = report->reset != 0,
-                           .earlier = !report->heeds_resets,
                            .current = report->current,
                            .age = report->age,
                            .uptime = report->uptime,

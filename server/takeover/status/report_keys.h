@@ -29,7 +29,6 @@ enum key_flag {
   KEY_NULLABLE = 1 << 1, /* null stands for "" or TL_UNCOUNTED */
   KEY_IF_HAD = 1 << 2,   /* it is left out unless the bool at HAD is true */
   KEY_READ = 1 << 3,     /* it is only decoded */
-  KEY_WRITTEN = 1 << 4,  /* it is only encoded */
 };
 
 /* A list of these ends with a NULL name. */
@@ -37,10 +36,8 @@ struct report_key {
   const char *name;
   enum key_type type;
   size_t at, size; /* the field's offset; and its size, or that of an element */
-  /* Its value if the key is missing, as in an earlier release, or unusable.
-   * That is TL_UNKNOWN for a fact, unless the table says otherwise.
-   */
-  uint64_t earlier;
+  /* Its value if the key is missing or unusable; TL_UNKNOWN for a fact. */
+  uint64_t missing;
   unsigned flags;
   size_t had; /* the offset of a bool: the report has this key; 0: none */
 

@@ -75,8 +75,6 @@ state_of (const struct tl_status_input *in,
   if (!report || was_drained (in))
     return "unknown";
   told = &report->write_through;
-  if (!told->reported) /* its release never takes a log offline */
-    return "off";
   if (told->state == TL_THROUGH_UNKNOWN)
     return "unknown";
   if (cause_of (told)[0])

@@ -12,7 +12,6 @@ hold_times (const struct volume_status *node, unsigned reconnect)
 {
   double deadline = node->deadline + node->arbiter_timeout;
   bool waits = node->log_waits;
-  /* With takeover=, a node of an earlier release closes the connection. */
   struct hold_times times = {.holds = waits || node->fence != TL_FENCE_OFF,
                              .answer = (unsigned)(deadline + 0.999) + GRACE};
 

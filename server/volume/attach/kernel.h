@@ -27,7 +27,6 @@ struct kernel_device {
   unsigned request_timeout; /* seconds, 0: none */
   unsigned reconnect;       /* seconds that requests wait without a socket */
   const char *identifier;
-  bool user_copy; /* ublk: the node reads the writes itself */
 };
 
 /* The results are exit statuses (enum tl_status_code); where not 0, one line

@@ -76,16 +76,16 @@ call (unsigned what, uint32_t number, void *buffer, uint16_t length)
 }
 
 int
-ublk_add (uint32_t *number, uint64_t token, bool user_copy)
+ublk_add (uint32_t *number, uint64_t token)
 {
-  struct ublksrv_ctrl_dev_info info = {
-      .nr_hw_queues = 1,
-      .queue_depth = TL_UBLK_DEPTH,
-      .max_io_buf_bytes = TL_UBLK_BYTES,
-      .dev_id = *number,
-      .flags = UBLK_F_USER_RECOVERY | UBLK_F_USER_RECOVERY_REISSUE |
-               (user_copy ? UBLK_F_USER_COPY : 0),
-      .ublksrv_flags = token};
+  struct ublksrv_ctrl_dev_info info = {.nr_hw_queues = 1,
+                                       .queue_depth = TL_UBLK_DEPTH,
+                                       .max_io_buf_bytes = TL_UBLK_BYTES,
+                                       .dev_id = *number,
+                                       .flags = UBLK_F_USER_RECOVERY |
+                                                UBLK_F_USER_RECOVERY_REISSUE |
+                                                UBLK_F_USER_COPY,
+                                       .ublksrv_flags = token};
   int result = call (UBLK_CMD_ADD_DEV, *number, &info, sizeof info);
 
   *number = info.dev_id;

@@ -14,7 +14,7 @@
 /* *NUMBER: the wanted one or UBLK_ANY, then that of the new device.  The kernel
  * keeps TOKEN with it, as `ublksrv_flags`.  USER_COPY: see ublk_queue.h.
  */
-int ublk_add (uint32_t *number, uint64_t token, bool user_copy);
+int ublk_add (uint32_t *number, uint64_t token);
 int ublk_set_size (uint32_t number, uint64_t size, uint64_t block_size);
 int ublk_info (uint32_t number, struct ublksrv_ctrl_dev_info *info);
 

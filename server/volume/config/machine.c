@@ -249,8 +249,7 @@ check_address (const char *text)
   return NULL;
 }
 
-/* VALUE keeps the spelling of the address, which an earlier release compares.
- */
+/* VALUE keeps the spelling of the address. */
 static const char *
 append_address (char value[SERVE_LIST_SIZE], const char *address,
                 const char *interface)

@@ -24,7 +24,7 @@ struct tl_kept {
   struct {
     uint64_t first, count; /* blocks; count 0: free */
   } writes[TL_KEPT_WRITES];
-  /* See position.c; all 0 where an earlier release made it: not known. */
+  /* See position.c; all 0 in a store that was made without them. */
   uint64_t position; /* of the last frame that was sent or applied */
   /* The highest one that the peer's RAM has shown to have, and the one that it
    * had before.

@@ -7,7 +7,7 @@
 #include "internal.h"
 
 /* Does a checkpoint get the mark now?  The last one of a clean shutdown needs
- * none, and an earlier release can then read the spool.
+ * none.
  */
 bool
 lossless_wanted (const struct tl_core *c)

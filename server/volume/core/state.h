@@ -318,8 +318,7 @@ struct tl_core {
   struct {
     struct reading own, peer, begun;
     uint64_t fresh; /* id of the view that is; 0: none */
-    bool by_peer;   /* the peer has made that view ... */
-    bool early;     /* ... and may not have written it yet (C4) */
+    bool early;     /* the peer made it, and may not have written it (C4) */
     bool again;     /* an operator wants both nodes to read */
     bool untold;    /* the peer does not know `own` */
     uint64_t held;  /* id of a view that only the peer's arbiter has */

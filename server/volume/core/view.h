@@ -120,7 +120,7 @@ tl_view_marked (const struct tl_view *view)
 
 const char *tl_mark_word (enum tl_mark_kind kind);
 
-/* The marks are not compared: an earlier release is told views without them. */
+/* The marks are not compared. */
 bool tl_view_equal (const struct tl_view *a, const struct tl_view *b);
 
 /* Is the view well formed: a number, an id, valid names, members sorted and

@@ -76,11 +76,7 @@ next_request (struct dialog *d, const struct call *call)
   json_t *changes;
 
   if (!call->report)
-    return json_pack ("{s:s, s:o*}", "command", "status", "changes",
-                      d->earlier ? NULL : json_true ());
-  if (d->earlier)
-    return json_pack ("{s:s, s:O}", "command", "report", "report",
-                      call->report);
+    return json_pack ("{s:s, s:b}", "command", "status", "changes", true);
   changes = tl_changes_between (d->report, call->report);
   tl_changes_apply (&d->report, changes);
   return json_pack ("{s:s, s:o}", "command", "report", "changes", changes);
@@ -121,10 +117,6 @@ try_call (struct dialog *d, const struct call *call)
   if (status != TL_DONE)
     return status;
   status = exchange (d, call, &answer);
-  if (status == TL_USAGE && !d->earlier) {
-    d->earlier = true;
-    status = exchange (d, call, &answer);
-  }
   if (status != TL_DONE)
     dialog_close (d);
   else if (!call->report)

@@ -14,7 +14,6 @@ struct dialog {
   pid_t owner; /* the process that has connected; 0: there is no connection */
   int fd;
   struct stat socket;
-  bool earlier;            /* the node's release takes no changes */
   json_t *status, *report; /* the last ones on this connection, or NULL */
 };
 

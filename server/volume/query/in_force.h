@@ -23,11 +23,10 @@ struct in_force {
    */
   struct tl_node_config config;
   bool answers;   /* the node does */
-  bool exact;     /* its release reports its settings */
+  bool exact;     /* and it tells this user its settings */
   int64_t loaded; /* in_force_loaded, if it answers */
 
   /* Private; zero before the first call. */
-  bool proven; /* the values are known to be those of LOADED */
   char volume[TL_NAME_SIZE], control[PATH_MAX], file[PATH_MAX];
   char values[IN_FORCE_KEYS][IN_FORCE_VALUE];
 };

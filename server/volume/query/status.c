@@ -280,17 +280,11 @@ int
 status_ask (const char *control, const char *volume, const char *option,
             unsigned timeout, json_t **node, char *error, size_t error_size)
 {
-  int status = TL_USAGE;
+  json_t *request = json_pack ("{s:s}", "command", "status");
 
   if (option)
-    status = ask_node (control, volume,
-                       json_pack ("{s:s, s:b}", "command", "status", option, 1),
-                       timeout, node, error, error_size);
-  if (status == TL_USAGE)
-    status =
-        ask_node (control, volume, json_pack ("{s:s}", "command", "status"),
-                  timeout, node, error, error_size);
-  return status;
+    json_object_set_new (request, option, json_true ());
+  return ask_node (control, volume, request, timeout, node, error, error_size);
 }
 
 json_t *

@@ -36,8 +36,7 @@ int control_request (const char *control, const char *volume, json_t *request,
                      size_t error_size);
 
 /* The status object of that node, which must have VOLUME unless that is NULL.
- * OPTION, such as "histograms", may be NULL, and is left out for a release that
- * lacks it.
+ * OPTION, such as "histograms", may be NULL.
  */
 int status_ask (const char *control, const char *volume, const char *option,
                 unsigned timeout, json_t **node, char *error,

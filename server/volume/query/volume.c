@@ -179,7 +179,6 @@ add_registration (void *search, const char *path, const char *stem)
   free (record);
 }
 
-/* This also finds a node of a release that did not register. */
 static void
 add_record (void *search, const char *path, const char *stem)
 {

@@ -17,8 +17,7 @@
 /* Each subscriber takes one of few places, and a second after each event. */
 #define CROWD 6
 
-/* The reply causes a turn, which finds any change from before the request.  A
- * node of an earlier release rejects the request, and then stays silent.
+/* The reply causes a turn, which finds any change from before the request.
  */
 static void
 subscribe (struct wake *wake, const char *control)

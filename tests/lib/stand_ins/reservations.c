@@ -1,6 +1,5 @@
-/* Answers SG_IO for a file of file_disks.py, which describes the state.  The
- * stand-in of sg_persist works on the same state.  reservation_checks.py
- * compares both with real targets.
+/* Answers SG_IO for a file of file_disks.py, which describes the state.
+ * reservation_checks.py compares it with real targets.
  */
 #include <ctype.h>
 #include <endian.h>

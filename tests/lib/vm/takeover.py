@@ -248,8 +248,6 @@ def stop_bulk(machine):
 class Service:
     """The pair of a site under the client's load; `active` has the pool."""
 
-    is_mixed = False  # one machine has a release that clears the reservations
-
     def __init__(self, site, pause=2.0):
         self.site = site
         self.active = site.a
@@ -311,8 +309,7 @@ class Service:
         """The pair is whole again; the standby has reset itself so often."""
         await_pair(self.active)
         self.standby.wait(f'ls {disks(luns, site=self.site)}')
-        if not self.is_mixed:
-            await_free_disks(self.standby, luns)
+        await_free_disks(self.standby, luns)
         await_log(self.active)
         equal(pools(self.standby), {}, 'pools of the standby')
         check(not has_address(self.standby), 'the standby has the address')

@@ -152,7 +152,6 @@ struct machine {
   uint64_t imports_fail_until; /* for a reason that no inspection finds */
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
   uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */
-  bool earlier;            /* it reports as an earlier release does */
   uint64_t records_fail_until, exports_fail_until, imports_slow_until;
   uint64_t inspection_hangs_until;
   uint64_t inspection_stalls_until; /* a storm's fault, which may outlast it */

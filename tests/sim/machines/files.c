@@ -13,7 +13,6 @@ files_reset (struct sim *sim)
               : rng_percent (&sim->rng, 50) ? TL_WRITE_THROUGH_AUTO
                                             : TL_WRITE_THROUGH_ALWAYS;
   all->accepts_loss = rng_percent (&sim->rng, 35);
-  all->of[0].earlier = all->of[1].earlier = false;
 }
 
 /* ---- Writes ---- */

@@ -179,7 +179,7 @@ applies (struct sim *sim, enum twist twist, const struct machine *active)
   if (all->fence == TL_FENCE_OFF || all->moves_on_hang == (twist == WARNS))
     return false;
   for (unsigned m = 0; m < NODES; m++)
-    if (all->of[m].earlier || reports_own (&all->of[m], "gave-up"))
+    if (reports_own (&all->of[m], "gave-up"))
       return false;
   switch (twist) {
   case JUST_BOOTED:

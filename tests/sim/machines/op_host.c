@@ -241,8 +241,7 @@ machine_await (int limit)
   bool woken;
 
   process_doze (process->has_event ? MS : overslept (limit));
-  woken = process->has_event || self.machine->earlier ||
-          !node_of (self.sim, self.machine)->alive;
+  woken = process->has_event || !node_of (self.sim, self.machine)->alive;
   process->has_event = false;
   return woken;
 }

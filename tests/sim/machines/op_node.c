@@ -63,7 +63,7 @@ read_status (struct sim *sim, struct node *node, struct node_status *status)
 {
   const struct tl_status *is = node_status (sim, node);
 
-  status->answers = status->takes_reports = status->knows_marks = true;
+  status->answers = true;
   status->has_peer_parameters = true;
   status->uuid = is->uuid;
   status->view_id = is->view.id;

@@ -35,17 +35,16 @@ requests_end (const struct process *process)
   }
 }
 
-bool
+void
 machine_request (enum request_kind kind, uint64_t pool)
 {
   process_yield ();
   FOR_CONNECTIONS (self.system)
   {
     if (c->from == self.process && c->request.kind == kind && !c->closed)
-      return true;
+      return;
   }
   requests_connect (kind, pool);
-  return true;
 }
 
 void

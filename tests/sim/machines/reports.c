@@ -49,23 +49,8 @@ reports_own (const struct machine *machine, const char *key)
   return json_object_get (systems[machine->index].own.json, key);
 }
 
-/* That release forgets a pool that has given up its log, and is then "idle". */
-static json_t *
-as_earlier_release (json_t *report)
-{
-  json_t *old = json_copy (report), *pool;
-  bool idle = status_is_true (report, "quiet");
-  size_t i;
-
-  json_array_foreach (json_object_get (report, "pools"), i, pool)
-    idle = idle && status_says (pool, "place", "away");
-  json_object_set_new (old, "idle", json_boolean (idle));
-  json_object_del (old, "imports");
-  return old;
-}
-
 /* F10.  Once a second the node looks at its kernel's pools, and tells its peer.
- * Some nodes cannot see them, and an earlier release tells nothing.
+ * Some nodes cannot see them.
  */
 void
 reports_tell_usage (struct sim *sim, struct machine *machine)
@@ -74,9 +59,9 @@ reports_tell_usage (struct sim *sim, struct machine *machine)
   struct node *from = node_of (sim, machine), *to = node_other (sim, from);
 
   if (sim->machines.fence != TL_FENCE_OFF || sim->now < told->next_at ||
-      machine->earlier || !machine_runs (sim, machine) ||
-      !node_connected (sim, from) || !node_connected (sim, to) ||
-      from->session != to->session || from->frozen_until > sim->now ||
+      !machine_runs (sim, machine) || !node_connected (sim, from) ||
+      !node_connected (sim, to) || from->session != to->session ||
+      from->frozen_until > sim->now ||
       sim->network.down_until[machine->index] > sim->now)
     return;
   *told = (struct usage){
@@ -117,10 +102,9 @@ reports_tick (struct sim *sim, struct machine *machine)
       !node_connected (sim, to) || from->frozen_until > sim->now ||
       sim->network.down_until[machine->index] > sim->now)
     return;
-  *coming = (struct kept_report){
-      machine->earlier ? as_earlier_release (system->own.json)
-                       : json_incref (system->own.json),
-      system->own.made, to->life, .connection = to->status.connections};
+  *coming =
+      (struct kept_report){json_incref (system->own.json), system->own.made,
+                           to->life, .connection = to->status.connections};
   system->report_due = sim->now + REPEAT;
   machine_at (sim, peer, network_delay (sim), H_REPORT, 0, peer->boots);
 }

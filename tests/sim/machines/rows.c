@@ -63,10 +63,6 @@ applies (const struct sim *sim, enum row row)
 
   if (row >= ACTIVE_CLIENTS && row <= OWN_MOVE_KILLED)
     return all->sees_links;
-  /* An earlier release reports a locked dataset as a failure to serve. */
-  if (row >= SERVICE_DOWN && all->of[all->active].earlier &&
-      json_is_true (reports_own (&all->of[!all->active], "failed")))
-    return false;
   if (row >= SERVICE_DOWN)
     return !reports_own (&all->of[0], "gave-up") &&
            !reports_own (&all->of[1], "gave-up");
@@ -97,21 +93,13 @@ fail_service (struct machine *machine, enum row row, uint64_t until)
                                                .failures = TL_FAILURES};
 }
 
-/* A move waits beyond a failed attempt only for a peer of this release. */
-static bool
-outwaits_import (const struct machines *all)
-{
-  return !all->of[!all->active].earlier;
-}
-
 static void
 begin_move (struct sim *sim, enum row row, struct machine *active,
             uint64_t until)
 {
   struct machine *standby = machine_peer (sim, active);
   bool slow = row == MOVE_SLOW || row == MOVE_BACK_EARLY;
-  bool other = rng_percent (&sim->rng, slow ? 90 : 40) &&
-               (!slow || outwaits_import (&sim->machines));
+  bool other = rng_percent (&sim->rng, slow ? 90 : 40);
 
   if (row == MOVE_NAMESAKE)
     standby->namesake_until = until;
@@ -273,8 +261,7 @@ has_ended_well (struct sim *sim, const struct machine *active)
   case MOVE:
     return all->exit_status == TL_DONE;
   case MOVE_SLOW:
-    return all->exit_status == TL_DONE || !outwaits_import (all) ||
-           all->exit_status == PARTLY;
+    return all->exit_status == TL_DONE || all->exit_status == PARTLY;
   case STOP_AND_EXPORT:
     return active->reason == TL_BECAUSE_STOPPED;
   case DISK_RETURNS:

@@ -98,7 +98,7 @@ decide (struct sim *sim, const struct machine *machine)
                    {.view = 1,
                     .failed = TL_NO,
                     .seen = agent->peer_seen,
-                    .heeds_resets = true,
+                    .has_step = true,
                     .uptime = agent->heard.uptime,
                     .n_pools = 1,
                     .pools = {{.guid = 1, .place = TL_POOL_AWAY, .vdevs = 1}}},

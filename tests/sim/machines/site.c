@@ -51,7 +51,7 @@ machines_configure (struct sim *sim)
   for (int m = 0; m < NODES; m++) {
     all->of[m].index = m;
     all->of[m].name = sim->nodes[m].name;
-    all->of[m].earlier = rng_percent (&sim->rng, 15);
+    rng_percent (&sim->rng, 15); /* recorded seeds count on this draw */
     all->of[m].reset_at = all->of[m].reset_begun_at = NEVER;
     machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0);
   }

@@ -63,7 +63,7 @@ END_TEST
 
 /* ---- What status shows ---- */
 
-#define UNSENT "  version:before-0.9.0 peer-version:unknown\n"
+#define UNSENT "  version:unknown peer-version:unknown\n"
 
 static const struct {
   const char *json, *text;
@@ -184,7 +184,6 @@ static const struct {
      SHOWN "  spool:waiting\n"
            "  restored: the volume as it was at 2026-12-22T16:20:03Z; the last "
            "writes before the crash may be missing\n" REST},
-    /* Of an earlier release, which says so whatever the peer did. */
     {NODE "\"waiting\",\"restored\":{\"time\":\"2026-12-22T16:20:03Z\","
           "\"complete\":true,\"counts\":true}}}",
      SHOWN "  spool:waiting\n"

@@ -13,7 +13,7 @@
 #include "rules/readiness.h"
 
 /* ZFS may refuse to take the log offline.  That is no finding: it prevents no
- * takeover, and a node of an earlier release would take it for one that might.
+ * takeover.
  */
 void inspect_offline_warning (struct inspection *into, const char *what,
                               const char *name, const char *remedy);

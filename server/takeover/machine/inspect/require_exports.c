@@ -252,7 +252,6 @@ own_exports (void)
   return exports;
 }
 
-/* An earlier release sends no order of the rights. */
 static bool
 is_met (const json_t *export, const json_t *clients, const json_t *lacks)
 {
@@ -265,9 +264,7 @@ is_met (const json_t *export, const json_t *clients, const json_t *lacks)
   if (!options)
     return client[0] ? file[0] && !require_nearest (lacks, file, NULL)
                      : clients != NULL;
-  return length == 0 || (strncmp (options, wanted, length) == 0 &&
-                         (!options[length] ||
-                          (options[length] == ' ' && !strchr (wanted, ' '))));
+  return length == 0 || strcmp (options, wanted) == 0;
 }
 
 /* A client that precedes that of EXPORT only here, and would win; or NULL.

@@ -6,10 +6,7 @@
 
 #include "core/frame.h"
 
-#define TL_FEATURE_LZ4 1u     /* it takes compressed frames */
-#define TL_FEATURE_REPORTS 2u /* it takes report frames */
-#define TL_FEATURE_PADDING 4u /* it takes writes with TL_PADDED */
-#define TL_FEATURE_RDMA 64u   /* it answers offers of RDMA */
+#define TL_FEATURE_LZ4 1u /* it takes compressed frames */
 
 /* Put FEATURES into the hello FRAME with PAYLOAD: returns what is to be sent
  * instead of that, in BYTES, of TL_SMALL_MAX bytes.

@@ -30,7 +30,7 @@ tl_rdma_frame (struct tl_conn *conn, const struct tl_frame *frame,
 
   tl_get_bytes (&in, notice.token, TL_VERBS_TOKEN);
   notice.port = (uint16_t)tl_get (&in, 2);
-  if (in.failed || frame->flags != NOTICE || !conn->rdma)
+  if (in.failed || frame->flags != NOTICE)
     return;
   for (size_t i = 0; i < MIN (in.left, TL_VERBS_REASON - 1); i++)
     notice.reason[i] =
@@ -154,8 +154,6 @@ begin (struct tl_node *node, struct tl_conn *conn)
     tl_random_bytes (rdma->token, TL_VERBS_TOKEN);
   if (!node->config.rdma)
     reason = off;
-  else if (!conn->rdma)
-    reason = "the peer's version of twinlog has no RDMA";
   else if (conn->tls && !conn->encrypts)
     reason = "the connection uses kernel TLS until it is renewed";
   else if (!watch (node) ||

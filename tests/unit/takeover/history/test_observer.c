@@ -7,15 +7,21 @@
   "'connection-state':'Connected',"                                            \
   "'disk-state':'UpToDate','copies':2,'arbiter':true,'takeover-ready':true,"   \
   "'view':{'number':4,'primary':'a','members':['a','b']},'peer-service':" UP   \
-  ",'peer-machine':{'seconds-old':0,'served':true,'events':{'alerts':true}}"
+  ",'peer-machine':{'seconds-old':0,'served':true,'events':{'alerts':true},"   \
+  "'clients':{'state':'served'}}"
 #define CUT                                                                    \
   "'peer-role':'Unknown','copies':1,'takeover-ready':false,"                   \
   "'disconnect-reason':'silence','seconds-since-peer':5"
 #define JOINED "'peer-role':'Secondary','copies':2,'takeover-ready':true"
 #define PROMOTED                                                               \
-  "'role':'Primary','view':{'number':5,'primary':'b','members':['b']}"
+  "'role':'Primary','view':{'number':5,'primary':'b','members':['b']},"        \
+  "'promotion':{'loss':'none'}"
 #define SERVES                                                                 \
-  "'service':" UP ",'machine':{'seconds-old':0,'tried':true,'served':true}"
+  "'service':" UP ",'machine':{'seconds-old':0,'tried':true,'served':true,"    \
+  "'clients':{'state':'served'}}"
+#define NFS_DOWN                                                               \
+  "'service':{'nfs':'down','nfs-text':'no threads'},"                          \
+  "'machine':{'clients':{'state':'not-served','text':'no threads'}}"
 #define PRIMARY STANDBY "," PROMOTED "," SERVES "," JOINED
 
 static struct observer o;
@@ -75,12 +81,6 @@ START_TEST (takeovers)
       {"'disk-state':'Outdated'", ",'promotion':{'loss':'none'}",
        "lost no write"},
       {"", ",'promotion':{'loss':'none','resumed':true}", "unknown if"},
-      /* A node of an earlier release. */
-      {"'disk-state':'Outdated'", "", "may be lost"},
-      {"'arbiter':false", "", "unknown if writes were lost"},
-      {"", ",'view':{'number':6,'primary':'b','members':['b']}", "unknown if"},
-      {"'disk-state':'Empty'", ",'mark':{'kind':'lost'}", "may be lost"},
-      {"'disk-state':'Empty','mark':{'kind':'drained'}", "", "lost no write"},
   };
   char promoted[256];
 
@@ -136,15 +136,6 @@ START_TEST (planned_move)
 }
 END_TEST
 
-START_TEST (earlier_peer_moves)
-{
-  begin (STANDBY);
-  json_object_del (json_object_get (o.before, "peer-machine"), "events");
-  pass (1, PROMOTED "," SERVES "," JOINED ",'handed-over':true");
-  ck_assert_str_eq (alerts (), "takeover ");
-}
-END_TEST
-
 START_TEST (one_machine_for_days)
 {
   begin (PRIMARY);
@@ -195,7 +186,7 @@ START_TEST (outages)
 {
   begin (PRIMARY);
   o.setting_up = true;
-  pass (400, "'service':{'nfs':'down'},'takeover-ready':false");
+  pass (400, NFS_DOWN ",'takeover-ready':false");
   ck_assert_str_eq (alerts (), "");
   o.setting_up = false;
   pass (400, "");
@@ -303,7 +294,7 @@ START_TEST (findings_in_other_alerts)
   ck_assert_str_eq (alerts (), "not-ready finding ");
   begin (PRIMARY "," PREVENTS (ON ("b", "pool-away")));
   pass (1, WARNS (ON ("b", "service-down")));
-  pass (400, "'service':{'nfs':'down','nfs-text':'no threads'}");
+  pass (400, NFS_DOWN);
   ck_assert_str_eq (alerts (), "not-served ");
   assert_says (last_text (), "no threads; repair service-down");
   pass (400, WARNS (ON ("b", "service-down") "," CHECK));
@@ -348,6 +339,6 @@ START_TEST (maintenance)
 END_TEST
 
 UNIT_MAIN ("observer", maintenance, takeovers, stall, planned_move,
-           earlier_peer_moves, unseen_beginning, one_machine_for_days, flapping,
-           one_machine_speaks, outages, loss_is_recalled, findings_once,
-           findings_flap, findings_of_two_machines, findings_in_other_alerts)
+           unseen_beginning, one_machine_for_days, flapping, one_machine_speaks,
+           outages, loss_is_recalled, findings_once, findings_flap,
+           findings_of_two_machines, findings_in_other_alerts)

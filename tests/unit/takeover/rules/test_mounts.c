@@ -21,8 +21,6 @@ START_TEST (exceptions)
   pool.site_mounts = true;
   note_is (UNNOTED, .manual = true, .mounted = true, .in_place = true);
   note_is (NO, .automatic = true);
-  pool.peer_ignores = true;
-  note_is (UNNOTED, .automatic = true, .note = TL_MOUNT_NO);
 }
 END_TEST
 

@@ -92,7 +92,8 @@ START_TEST (the_nodes)
          "no no-agent@standby, unknown disconnected");
   after (pair.parameters_conflict = true, "no parameters-conflict");
   after (pair.parameters_differ = true, "warning parameters-differ");
-  after ((pair.peer_parameters = standby->reports = false), "unknown old-peer");
+  after ((pair.peer_parameters = standby->reports = false),
+         "unknown no-peer-report");
 }
 END_TEST
 
@@ -263,18 +264,11 @@ END_TEST
 
 START_TEST (requirements)
 {
-  after ((serving->required = 5, standby->disks = 2),
-         "unknown disks-differ@standby");
-  after ((standby->compares = true, standby->disks = 2),
-         "unknown disks-differ@standby");
-  after ((standby->compares = true, serving->required = 5),
-         "unknown not-inspected@standby");
-  after ((standby->compares = true, serving->required = 5,
-          serving->reports = false),
+  after (standby->disks = 2, "unknown disks-differ@standby");
+  after (serving->required = 5, "unknown not-inspected@standby");
+  after ((serving->required = 5, serving->reports = false),
          "unknown no-agent@serving");
-  after ((standby->compares = serving->compares = true,
-          serving->required = standby->checked = 5, standby->disks = 2),
-         "");
+  after ((serving->required = standby->checked = 5, standby->disks = 2), "");
 }
 END_TEST
 
@@ -383,8 +377,6 @@ START_TEST (one_arbiter)
   begin (0);
   pair.arbiter_shared = TL_UNKNOWN;
   ck_assert_str_eq (verdict (), "unknown arbiter-unproven");
-  pair.proof_impossible = true;
-  ck_assert_str_eq (verdict (), "warning arbiter-unproven");
   serving->findings = tl_findings_only (TL_FINDING_NO_RECORD);
   ck_assert_str_eq (verdict (), "no no-record@serving");
   pair.arbiter_shared = TL_NO;

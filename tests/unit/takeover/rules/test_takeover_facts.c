@@ -100,20 +100,6 @@ START_TEST (hung_zpool_delays_no_fence)
 }
 END_TEST
 
-START_TEST (earlier_release_must_name_the_pool)
-{
-  begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_of_two);
-  peer_reports ();
-  t.peer.earlier = true;
-  t.peer.report.imports.complete = false;
-  peer_has (NO);
-  t.peer.report.pools[0].place = TL_POOL_HERE;
-  peer_has (YES);
-  t.peer.report.n_pools = 0;
-  peer_has (UNKNOWN);
-}
-END_TEST
-
 /* ---- The label on the volume ---- */
 
 static void
@@ -275,7 +261,6 @@ END_TEST
 UNIT_MAIN ("takeover_facts", loss_needs_failed_reads, reset_needs_a_standby,
            namesake_resets_nobody, listing_must_be_current,
            kernel_without_pools, report_is_about_this_pool,
-           earlier_release_must_name_the_pool, log_has_left_the_pool,
-           log_was_replaced_by_a_local_disk, no_power_off_for_an_unseen_pool,
-           role_stays_with_unknown_pools, hung_zpool_delays_no_fence,
-           silence_ends_no_turn)
+           log_has_left_the_pool, log_was_replaced_by_a_local_disk,
+           no_power_off_for_an_unseen_pool, role_stays_with_unknown_pools,
+           hung_zpool_delays_no_fence, silence_ends_no_turn)

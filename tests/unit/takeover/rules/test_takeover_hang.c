@@ -123,7 +123,7 @@ begin_with_rival (enum tl_goal goal)
   other.rival = (struct tl_rival){.has_pool = true, .current = true};
   t.others = &other;
   t.n_others = 1;
-  t.peer.report.heeds_resets = true;
+  t.peer.report.has_step = true;
   t.memory.reset = t.peer.report.seen = 7;
   next_is (RESET);
 }
@@ -181,7 +181,7 @@ START_TEST (choice_gives_way)
     other.rival.age = sign == 1 ? 15 * SECOND : 0;
     other.role = sign == 2 ? TL_PRIMARY : TL_SECONDARY;
     other.stranded = sign == 3;
-    t.peer.report.heeds_resets = sign != 4;
+    t.peer.report.has_step = sign != 4;
     ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_RESET);
   }
 }

@@ -134,7 +134,7 @@ START_TEST (evicts_a_key_without_a_use)
   t.derived.on_trial = false;
   t.peer.report.needs_key = TL_YES;
   next_is (NOTHING);
-  t.peer.report.needs_key = TL_UNKNOWN; /* an earlier release */
+  t.peer.report.needs_key = TL_UNKNOWN; /* another fence */
   next_is (NOTHING);
 
   t.node = primary_alone ();
@@ -178,6 +178,7 @@ START_TEST (import_by_hand)
   set_keys (7, TL_HOLDER_PEER, true, true);
   next_is (NOTHING);
   set_keys (7, TL_HOLDER_PEER, false, true);
+  t.memory.reset = t.peer.report.seen = 7;
   because (RESET, FENCED);
 
   watch (secondary_of_two (), TL_POOL_AWAY);

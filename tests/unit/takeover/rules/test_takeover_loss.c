@@ -241,8 +241,6 @@ START_TEST (peer_has_more)
   t.node.disk = TL_DISK_RESTORED;
   ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
                     TL_BECAUSE_RESTORED);
-  t.node.peer_is_earlier = true;
-  because (REFUSE, PEER_IS_EARLIER);
   t.node = secondary_of_two ();
   because (NOTHING, PEER_SERVES);
   t.task.power = TL_POWER_OFF;

@@ -126,6 +126,7 @@ START_TEST (ousted_machine_resets)
 {
   begin_maintenance ();
   set_keys (7, TL_HOLDER_PEER, false, true);
+  t.memory.reset = t.peer.report.seen = 7;
   because (RESET, FENCED);
 
   begin_maintenance ();

@@ -156,20 +156,6 @@ START_TEST (only_an_idle_primary_changes)
 }
 END_TEST
 
-START_TEST (earlier_release)
-{
-  for (unsigned i = 0; i < 2; i++) {
-    begin (1);
-    w.requested = true;
-    w.earlier_node = i == 0;
-    t.node.peer_is_earlier = i == 1;
-    after (0, RESTORE);
-    ck_assert (tl_write_through_may_end (&w, &t));
-    ck_assert (!tl_write_through_before_leaving (&w, &t));
-  }
-}
-END_TEST
-
 START_TEST (retries)
 {
   begin (2);
@@ -222,5 +208,4 @@ END_TEST
 
 UNIT_MAIN ("write_through", there_and_back, dead_standby_is_not_awaited,
            before_serving, offline_is_repeated, modes, requests,
-           only_an_idle_primary_changes, earlier_release, retries, leaving,
-           words)
+           only_an_idle_primary_changes, retries, leaving, words)

@@ -121,7 +121,6 @@ START_TEST (drain)
   expect (DRAIN, 1, l.listed = false, "-> not-listed");
   expect (DRAIN, 1, l.pool_suspended = true, "-> pool-suspended");
   expect (DRAIN, 1, node.suspended = true, "-> node");
-  expect (DRAIN, 1, node.peer_is_earlier = true, "-> earlier-release");
   expect (DRAIN, 1, l.readable = false, "-> log-fails");
   expect (DRAIN, 2, (logs->state = TL_LOG_FAILED, failing = TL_LOGS_REOPEN),
           "reopen -> log-fails");

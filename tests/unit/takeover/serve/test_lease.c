@@ -4,10 +4,10 @@
 #include "serve/rules/lease.h"
 
 static bool
-gives (struct tl_nfs_times wanted, int64_t previous, bool earlier_peer,
-       int64_t lease, int64_t grace)
+gives (struct tl_nfs_times wanted, int64_t previous, int64_t lease,
+       int64_t grace)
 {
-  struct tl_nfs_times times = tl_nfs_times (wanted, previous, earlier_peer);
+  struct tl_nfs_times times = tl_nfs_times (wanted, previous);
 
   return times.lease == lease && times.grace == grace;
 }
@@ -16,35 +16,26 @@ gives (struct tl_nfs_times wanted, int64_t previous, bool earlier_peer,
 
 START_TEST (defaults_of_linux)
 {
-  ck_assert (gives (WANTED (0, 0), 0, false, 90, 90));
-  ck_assert (gives (WANTED (0, 0), 10, false, 90, 90));
-  ck_assert (gives (WANTED (9, 3601), 3601, false, 90, 90));
+  ck_assert (gives (WANTED (0, 0), 0, 90, 90));
+  ck_assert (gives (WANTED (0, 0), 10, 90, 90));
+  ck_assert (gives (WANTED (9, 3601), 3601, 90, 90));
 }
 END_TEST
 
 START_TEST (wanted_times)
 {
-  ck_assert (gives (WANTED (10, 0), 10, false, 10, 90));
-  ck_assert (gives (WANTED (10, 10), 10, false, 10, 10));
-  ck_assert (gives (WANTED (120, 300), 90, true, 120, 300));
+  ck_assert (gives (WANTED (10, 0), 10, 10, 90));
+  ck_assert (gives (WANTED (10, 10), 10, 10, 10));
+  ck_assert (gives (WANTED (120, 300), 90, 120, 300));
 }
 END_TEST
 
 START_TEST (grace_covers_the_lease)
 {
-  ck_assert (gives (WANTED (10, 60), 90, false, 10, 90));
-  ck_assert (gives (WANTED (0, 0), 300, false, 90, 300));
-  ck_assert (gives (WANTED (0, 20), 0, false, 90, 90));
+  ck_assert (gives (WANTED (10, 60), 90, 10, 90));
+  ck_assert (gives (WANTED (0, 0), 300, 90, 300));
+  ck_assert (gives (WANTED (0, 20), 0, 90, 90));
 }
 END_TEST
 
-START_TEST (earlier_peer_covers_the_lease)
-{
-  ck_assert (gives (WANTED (0, 0), 0, true, 60, 90));
-  ck_assert (gives (WANTED (0, 20), 0, true, 20, 20));
-  ck_assert (gives (WANTED (0, 120), 0, true, 90, 120));
-}
-END_TEST
-
-UNIT_MAIN ("lease", defaults_of_linux, wanted_times, grace_covers_the_lease,
-           earlier_peer_covers_the_lease)
+UNIT_MAIN ("lease", defaults_of_linux, wanted_times, grace_covers_the_lease)

@@ -41,7 +41,7 @@ START_TEST (view_and_age)
 
   ck_assert (facts_of (text, 7).inspected);
   ck_assert (!facts_of (text, 8).inspected);
-  ck_assert (!facts_of ("{'inspection': {'valid': true}}", 0).inspected);
+  ck_assert (!facts_of ("{'inspection': {'valid': true}}", 7).inspected);
   ck_assert_uint_eq (facts_of (text, 7).report_age, 1001);
   ck_assert_uint_eq (facts_of (text, 7).inspection_age, 3001);
 }
@@ -89,22 +89,6 @@ START_TEST (absent_is_unknown)
 }
 END_TEST
 
-START_TEST (earlier_releases)
-{
-  decode ("{'next': 'wait', 'idle': false, 'quiet': true, 'link-down': true,"
-          " 'tried': true, 'served': false, 'failed': false}");
-  ck_assert (report.quiet == TL_NO && report.failed == TL_YES);
-  ck_assert (report.reach == TL_REACH_NONE && report.registering == TL_NO);
-  ck_assert (!report.heeds_resets && !report.follows_notes &&
-             !report.has_order);
-  decode ("{'next': 'wait', 'idle': false, 'quiet': true, 'link-down': true,"
-          " 'tried': true, 'served': false, 'failed': false, 'links': 'some',"
-          " 'imports': {'complete': true, 'pools': []}}");
-  ck_assert (report.quiet == TL_YES && report.failed == TL_NO);
-  ck_assert (report.reach == TL_REACH_SOME && report.imports.complete);
-}
-END_TEST
-
 START_TEST (too_many_imports)
 {
   json_t *pools = json_array ();
@@ -127,14 +111,14 @@ START_TEST (keys_are_kept)
 
   decode (
       "{'next': 'move', 'reason': 'serves', 'text': 't', 'moving': null,"
-      "'view': 7, 'uptime-seconds': 1.5, 'quiet': false, 'idle': false,"
+      "'view': 7, 'uptime-seconds': 1.5, 'quiet': false,"
       "'tried': true, 'served': false, 'failed': true, 'gave-up': true,"
       "'leaving': true, 'link-down': false, 'links': 'some',"
       "'reset': {'announced': '18446744073709551615', 'seen': '2'},"
       "'reset-seconds': 3, 'watchdog': 'armed',"
       "'hang': {'active': true, 'pool-seconds': 4, 'nfs-seconds': 5},"
       "'keys': {'needed': true, 'announced': '6', 'admits': '7'},"
-      "'proof': {'version': 2, 'round': [1], 'registers': true, 'registering': "
+      "'proof': {'version': 2, 'round': [1], 'registering': "
       "true},"
       "'accepts-loss': true, 'acknowledges-loss': true, 'loss-known': true,"
       "'log-loss': 'l', 'peer-log-loss': 'p',"
@@ -220,5 +204,4 @@ START_TEST (types_fit_their_fields)
 END_TEST
 
 UNIT_MAIN ("report", view_and_age, words_of_a_later_release, absent_is_unknown,
-           earlier_releases, too_many_imports, keys_are_kept,
-           types_fit_their_fields)
+           too_many_imports, keys_are_kept, types_fit_their_fields)

@@ -33,8 +33,8 @@ lone_init (struct lone *l)
                                  .view = view,
                                  .incarnation = l->kept.incarnation,
                                  .peer = "b"};
-  l->hello = (struct tl_hello){.version_min = TL_PROTOCOL_MIN,
-                               .version_max = TL_PROTOCOL_MAX,
+  l->hello = (struct tl_hello){.version_min = TL_PROTOCOL,
+                               .version_max = TL_PROTOCOL,
                                .volume = "v",
                                .node = "b",
                                .uuid = l->record.uuid,
@@ -110,8 +110,10 @@ lone_welcome (struct lone *l)
 {
   struct tl_frame frame = {.type = TL_WELCOME,
                            .session = lone_sent (l, TL_HELLO)->frame.session};
+  unsigned char bytes[TL_SMALL_MAX];
 
-  lone_give (l, frame, NULL);
+  frame.payload = (uint32_t)tl_hello_encode (&l->hello, bytes);
+  lone_give (l, frame, bytes);
   return frame.session;
 }
 

@@ -327,26 +327,6 @@ START_TEST (two_volumes_in_spools)
 }
 END_TEST
 
-/* A peer of protocol 3 does not tell of a spool that is not valid. */
-START_TEST (peer_of_version_3)
-{
-  static struct lone l;
-
-  lone_init (&l);
-  l.kept.data = TL_EMPTY;
-  l.hello.version_min = l.hello.version_max = 3;
-  l.hello.role = TL_SECONDARY;
-  l.hello.data = TL_EMPTY;
-  l.hello.member = 0;
-  lone_start (&l);
-  lone_hello (&l);
-  lone_welcome (&l);
-  tl_core_status (l.core, l.now, &s);
-  assert_says (s.may_promote_reason, "see twinlog status there first");
-  lone_free (&l);
-}
-END_TEST
-
 /* A resync gets no acknowledgement.  The MTU is suspected only while small
  * frames of the peer still arrive.
  */
@@ -376,4 +356,4 @@ UNIT_MAIN ("advice", peer_is_primary, only_the_arbiter_knows, the_peer_knows,
            two_older_states, same_position, ram_is_newer,
            peer_has_not_lost_its_data, spool_that_was_given_up,
            spool_that_comes_back, create_waits_for_the_spool,
-           two_volumes_in_spools, peer_of_version_3, frozen_is_not_the_mtu)
+           two_volumes_in_spools, frozen_is_not_the_mtu)

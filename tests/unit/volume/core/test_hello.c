@@ -5,8 +5,8 @@
 static struct tl_hello
 good (unsigned n_past)
 {
-  struct tl_hello hello = {.version_min = TL_PROTOCOL_MIN,
-                           .version_max = TL_PROTOCOL_MAX,
+  struct tl_hello hello = {.version_min = TL_PROTOCOL,
+                           .version_max = TL_PROTOCOL,
                            .volume = "slog0",
                            .node = "a",
                            .uuid = {{1, 2, 3}},
@@ -71,14 +71,12 @@ START_TEST (hello_round_trip)
 }
 END_TEST
 
-/* What version 2 tells beside that. */
-START_TEST (hello_of_version_2)
+START_TEST (hello_with_positions)
 {
   struct tl_hello in = good (3), out;
   unsigned char buffer[TL_SMALL_MAX];
   size_t length;
 
-  in.version_min = 2;
   in.position = UINT64_MAX;
   in.seen = UINT64_C (0x0123456789abcdef);
   in.gone = 1;
@@ -101,26 +99,18 @@ START_TEST (hello_of_version_2)
 }
 END_TEST
 
-/* And version 3. */
-START_TEST (hello_of_version_3)
+START_TEST (hello_with_a_checkpoint)
 {
   struct tl_hello in = good (3), out;
   unsigned char buffer[TL_SMALL_MAX];
-  size_t length, earlier;
+  size_t length;
 
   in.reads = 1;
   in.restored = (struct tl_moment){.id = UINT64_MAX,
                                    .view = 99,
                                    .position = UINT64_C (0x0123456789abcdef),
                                    .closed = true};
-  in.version_min = 2;
-  earlier = tl_hello_encode (&in, buffer);
-  ck_assert_int_eq (tl_hello_decode (&out, buffer, earlier), 0);
-  ck_assert_uint_eq (out.reads, 0);
-  ck_assert_uint_eq (out.restored.id, 0);
-  in.version_min = 3;
   length = tl_hello_encode (&in, buffer);
-  ck_assert_uint_eq (length, earlier + 26);
   ck_assert_int_eq (tl_hello_decode (&out, buffer, length), 0);
   ck_assert_uint_eq (out.reads, 1);
   ck_assert_uint_eq (out.restored.id, in.restored.id);
@@ -129,20 +119,19 @@ START_TEST (hello_of_version_3)
   ck_assert (out.restored.closed);
   for (size_t l = 0; l < length; l++)
     ck_assert_int_eq (tl_hello_decode (&out, buffer, l), -1);
-  buffer[length - 1] = 2; /* closed */
+  buffer[length - 19] = 2; /* closed */
   ck_assert_int_eq (tl_hello_decode (&out, buffer, length), -1);
   in.reads = 2;
   ck_assert (!passes (&in));
 }
 END_TEST
 
-START_TEST (hello_of_version_4)
+START_TEST (hello_with_copies)
 {
   struct tl_hello in = good (1), out;
   unsigned char buffer[TL_SMALL_MAX];
   size_t length;
 
-  in.version_min = 4;
   in.spool = TL_SPOOL_FAILED;
   in.spare = TL_SPARE_UNUSABLE;
   in.age = (struct tl_age){99, UINT64_MAX};
@@ -189,8 +178,7 @@ START_TEST (hello_flipped)
   for (size_t bit = 0; bit < length * 8; bit++) {
     buffer[bit / 8] ^= (unsigned char)(1 << bit % 8);
     if (tl_hello_decode (&out, buffer, length) == 0 &&
-        out.version_min <= TL_PROTOCOL_MAX &&
-        out.version_max >= TL_PROTOCOL_MIN) {
+        out.version_min <= TL_PROTOCOL && out.version_max >= TL_PROTOCOL) {
       ck_assert (tl_name_valid (out.volume));
       ck_assert (tl_name_valid (out.node));
       ck_assert (tl_view_valid (&out.view));
@@ -249,13 +237,13 @@ START_TEST (hello_of_another_version)
   unsigned char buffer[TL_SMALL_MAX];
   size_t length;
 
-  in.version_min = TL_PROTOCOL_MAX + 1;
-  in.version_max = TL_PROTOCOL_MAX + 2;
+  in.version_min = TL_PROTOCOL + 1;
+  in.version_max = TL_PROTOCOL + 2;
   length = tl_hello_encode (&in, buffer);
   memset (buffer + 8, 0xff, length - 8);
   ck_assert_int_eq (tl_hello_decode (&out, buffer, length), 0);
-  ck_assert_uint_eq (out.version_min, TL_PROTOCOL_MAX + 1);
-  ck_assert_uint_eq (out.version_max, TL_PROTOCOL_MAX + 2);
+  ck_assert_uint_eq (out.version_min, TL_PROTOCOL + 1);
+  ck_assert_uint_eq (out.version_max, TL_PROTOCOL + 2);
   ck_assert_int_eq (tl_hello_decode (&out, buffer, 7), -1);
 }
 END_TEST
@@ -359,7 +347,8 @@ START_TEST (runs_stay_within_the_volume)
 }
 END_TEST
 
-UNIT_MAIN ("hello", hello_round_trip, hello_of_version_2, hello_of_version_3,
-           hello_of_version_4, hello_of_another_length, hello_flipped,
-           hello_not_well_formed, hello_of_another_version, view_round_trip,
-           view_must_be_one, runs_round_trip, runs_stay_within_the_volume)
+UNIT_MAIN ("hello", hello_round_trip, hello_with_positions,
+           hello_with_a_checkpoint, hello_with_copies, hello_of_another_length,
+           hello_flipped, hello_not_well_formed, hello_of_another_version,
+           view_round_trip, view_must_be_one, runs_round_trip,
+           runs_stay_within_the_volume)

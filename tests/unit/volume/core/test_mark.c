@@ -1,4 +1,4 @@
-/* The mark of a view: rules W3, W9 and W12. */
+/* The mark of a view: rules W3 and W12. */
 #include "marks.h"
 
 #include <errno.h>
@@ -209,48 +209,6 @@ START_TEST (no_mark_beside_a_change_of_arbiter)
 }
 END_TEST
 
-/* The peer's hellos say that it knows protocol 4 at most. */
-static void
-connect_as_earlier (void)
-{
-  c.link = c.hold_frames = true;
-  for (unsigned turn = 0; turn < 400; turn++) {
-    unsigned from = turn % 2;
-    struct packet *p = &c.pipes[from].packets[0];
-    struct tl_uuid uuid;
-    struct tl_view view;
-    struct tl_hello hello;
-
-    cluster_pass (&c, 10000);
-    if (c.pipes[from].n == 0)
-      continue;
-    if (p->frame.type == TL_HELLO || p->frame.type == TL_WELCOME) {
-      ck_assert_int_eq (tl_hello_decode (&hello, p->payload, p->frame.payload),
-                        0);
-      ck_assert (!tl_view_marked (&hello.view));
-      hello.version_max = 4;
-      tl_hello_encode (&hello, p->payload);
-    } else if (p->frame.type == TL_VIEW) {
-      ck_assert_int_eq (
-          tl_view_decode (&uuid, &view, p->payload, p->frame.payload), 0);
-      ck_assert (!tl_view_marked (&view));
-    }
-    cluster_frame (&c, from);
-  }
-  c.hold_frames = false;
-}
-
-START_TEST (earlier_release_is_no_member_under_a_mark)
-{
-  begin_drained_alone ();
-  connect_as_earlier ();
-  ck_assert (status_of (0)->copies == 2 && status_of (0)->peer_is_earlier);
-  ck_assert (!tl_view_marked (&c.arbiter_view));
-  ck_assert_int_eq (drain (0), TL_REFUSED);
-  cluster_free (&c);
-}
-END_TEST
-
 START_TEST (malformed_marks)
 {
   static const unsigned char wrong[][2] = {{0, 0}, {3, 0}, {1, 9}, {1, 1}};
@@ -273,5 +231,4 @@ UNIT_MAIN ("mark", no_mark_beside_a_change_of_arbiter,
            failed_mark_seals_nothing, write_after_the_look_refuses,
            undrain_by_command, needs_an_arbiter, mark_in_doubt_holds_writes,
            proposal_that_may_be_stored_holds_writes, mark_outlasts_other_views,
-           old_arbiter_keeps_no_mark_unasked,
-           earlier_release_is_no_member_under_a_mark, malformed_marks)
+           old_arbiter_keeps_no_mark_unasked, malformed_marks)

@@ -135,7 +135,6 @@ START_TEST (data_of_no_member_is_no_split)
       l.record.n_waived = waived;
       l.record.waived[0] = (struct tl_past){.number = 11, .id = 11};
     } else {
-      l.hello.version_min = 2;
       l.hello.gone = 1;
       l.hello.n_waived = waived;
       l.hello.waived[0] = (struct tl_past){.number = 11, .id = 11};

@@ -289,16 +289,6 @@ START_TEST (wrong_record)
 }
 END_TEST
 
-START_TEST (peer_of_an_earlier_release)
-{
-  cluster_pair (&c, TL_POLICY_ARBITER);
-  c.nodes[0].core->peer.features = 0;
-  edit (0, SECOND_ONE);
-  is_refused (0, "update the peer first");
-  cluster_free (&c);
-}
-END_TEST
-
 /* The node was restarted without its arbiter, and has a waived view. */
 START_TEST (removed_by_a_restart)
 {
@@ -330,23 +320,6 @@ after_a_read (unsigned i)
   return &status_of (i)->sharing;
 }
 
-/* C5: only the view that such a peer has written proves anything. */
-START_TEST (proof_with_an_earlier_release)
-{
-  cluster_pair (&c, TL_POLICY_ARBITER);
-  for (unsigned i = 0; i < 2; i++)
-    c.nodes[i].core->peer.features = TL_FEATURE_MIGRATION;
-  ck_assert_int_eq (after_a_read (1)->shared, TL_YES);
-  ck_assert_int_eq (after_a_read (0)->shared, TL_UNKNOWN);
-  assert_says (after_a_read (0)->reason, "the peer's release");
-  ck_assert (after_a_read (0)->peer_is_earlier);
-  c.nodes[0].core->sharing.fresh = 0; /* as after a restart */
-  after_a_read (0);
-  ck_assert_uint_eq (c.arbiter_view.number, 2);
-  cluster_free (&c);
-}
-END_TEST
-
 START_TEST (arbiter_fails_during_the_proof)
 {
   cluster_pair (&c, TL_POLICY_ARBITER);
@@ -373,11 +346,11 @@ START_TEST (seed_needs_the_primary)
 }
 END_TEST
 
-UNIT_MAIN ("migrate", proof_with_an_earlier_release, seed_needs_the_primary,
-           arbiter_fails_during_the_proof, replaced, old_record_is_outdated,
-           copied_record_is_outdated, primary_continues_with_the_old_one,
-           not_resumed_below_a_waived_view, added, addition_is_resumed,
-           interrupted_removal_is_not_shared, only_member,
-           no_join_below_a_waived_view, without_the_peer_only_by_force,
+UNIT_MAIN ("migrate", seed_needs_the_primary, arbiter_fails_during_the_proof,
+           replaced, old_record_is_outdated, copied_record_is_outdated,
+           primary_continues_with_the_old_one, not_resumed_below_a_waived_view,
+           added, addition_is_resumed, interrupted_removal_is_not_shared,
+           only_member, no_join_below_a_waived_view,
+           without_the_peer_only_by_force,
            promotion_resumes_with_the_new_arbiter, wrong_record,
-           peer_of_an_earlier_release, removed_by_a_restart)
+           removed_by_a_restart)

@@ -1,7 +1,6 @@
 /* Nodes whose memory is put back to an earlier state: position.c. */
 #include "cluster.h"
 #include "core/internal.h"
-#include "lone.h"
 #include "unit.h"
 
 #include <errno.h>
@@ -9,7 +8,6 @@
 static struct cluster c;
 static struct unit_request r;
 static struct tl_status s;
-static struct lone l;
 
 #define status_of(i) (cluster_status (&c, i, &s), &s)
 
@@ -416,29 +414,6 @@ START_TEST (no_alarm_after_an_update)
 }
 END_TEST
 
-/* The peer goes back to a release that tells no position.  It keeps none
- * either: what it shows to have is not held against it later.
- */
-START_TEST (no_alarm_beside_another_release)
-{
-  struct tl_frame frame = {.type = TL_WRITE, .view = 1, .sequence = 1};
-
-  lone_init (&l);
-  l.kept.position = 100;
-  l.kept.seen[0].position = 90;
-  l.kept.seen[0].incarnation = l.hello.incarnation;
-  l.hello.version_max = 1;
-  lone_start (&l);
-  lone_hello (&l);
-  frame.session = lone_welcome (&l);
-  ck_assert_ptr_nonnull (lone_sent (&l, TL_BITMAP));
-  lone_give (&l, frame, NULL);
-  ck_assert_uint_gt (l.kept.position, 100);
-  ck_assert_uint_eq (l.kept.seen[0].position, 90);
-  lone_free (&l);
-}
-END_TEST
-
 /* A position stays at its end, which it comes to by a peer that errs. */
 START_TEST (no_alarm_at_the_end)
 {
@@ -477,5 +452,4 @@ UNIT_MAIN ("position", secondary_is_filled_anew, primary_steps_down,
            target_is_filled_anew, older_store, both_put_back,
            no_alarm_where_a_part_arrived, no_alarm_where_frames_are_lost,
            no_alarm_where_one_side_began, no_alarm_after_handovers,
-           no_alarm_after_an_update, no_alarm_beside_another_release,
-           no_alarm_at_the_end, kept_is_as_released)
+           no_alarm_after_an_update, no_alarm_at_the_end, kept_is_as_released)

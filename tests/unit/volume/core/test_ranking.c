@@ -190,17 +190,6 @@ START_TEST (invalid_checkpoints)
 }
 END_TEST
 
-START_TEST (peer_of_an_earlier_release)
-{
-  crash_with_a_late_view ();
-  start_both ();
-  cluster_pass (&c, 2 * DEADLINE);
-  c.nodes[0].core->peer.features = TL_FEATURE_MIGRATION;
-  refuses (0, TL_RESTORED, "promote it there");
-  cluster_free (&c);
-}
-END_TEST
-
 /* Node b may have missed view 2, and both nodes must reach one verdict. */
 START_TEST (views_before_a_break)
 {
@@ -223,5 +212,4 @@ END_TEST
 UNIT_MAIN ("ranking", views_before_a_break, checkpoint_of_an_abandoned_view,
            abandoned_view_in_the_history, abandoned_view_has_a_sibling,
            abandoned_view_is_told, forced_view_abandons_none,
-           ram_against_a_checkpoint, valid_checkpoints, invalid_checkpoints,
-           peer_of_an_earlier_release)
+           ram_against_a_checkpoint, valid_checkpoints, invalid_checkpoints)

@@ -379,41 +379,6 @@ START_TEST (still_reading)
 }
 END_TEST
 
-/* A peer of an earlier release tells nothing of a spool, and has none. */
-START_TEST (peer_of_version_2)
-{
-  static struct lone l;
-  struct tl_hello said;
-  struct tl_event read = {.type = TL_EV_RESTORED,
-                          .moment = {.id = 5, .view = 1, .position = 3}};
-  struct tl_event promote = {
-      .type = TL_EV_COMMAND,
-      .command = {.command = TL_CMD_PROMOTE, .flags = TL_RESTORED, .token = 1}};
-
-  lone_init (&l);
-  l.config.kept = NULL;
-  l.config.kept_map = NULL;
-  l.config.incarnation = 9;
-  l.config.spool = true;
-  l.record.spool = 5;
-  l.hello.version_max = 2;
-  l.hello.role = TL_SECONDARY;
-  l.hello.data = TL_INCONSISTENT;
-  l.hello.member = 0;
-  lone_start (&l);
-  lone_step (&l, &read);
-  lone_hello (&l);
-  ck_assert_int_eq (tl_hello_decode (&said, lone_sent (&l, TL_HELLO)->small,
-                                     lone_sent (&l, TL_HELLO)->frame.payload),
-                    0);
-  ck_assert_uint_eq (said.version_min, 2);
-  lone_welcome (&l);
-  lone_step (&l, &promote);
-  ck_assert_uint_eq (lone_sent (&l, TL_VIEW)->frame.flags, TL_PROPOSE);
-  lone_free (&l);
-}
-END_TEST
-
 /* V3a: together the nodes have waived more views than a record holds.  The
  * arbiter has granted none of them, or one of the other node's.
  */
@@ -445,5 +410,4 @@ UNIT_MAIN ("restored", double_crash, moment_of_a_later_view, orderly_stop,
            closed_and_overtaken, closed_and_left_out, ram_first,
            ram_that_is_older, away_for_a_day, without_the_partner,
            proposal_under_way, handover_under_way, arbiter_is_away,
-           view_that_was_not_told, still_reading, peer_of_version_2,
-           no_room_for_the_waivers)
+           view_that_was_not_told, still_reading, no_room_for_the_waivers)

@@ -132,39 +132,5 @@ START_TEST (file_is_behind)
 }
 END_TEST
 
-/* A peer of protocol 3 yields to a clean checkpoint, however old.  If this node
- * yielded too, each would name the other.
- */
-START_TEST (peer_of_version_3)
-{
-  static struct lone l;
-  struct tl_event read = {
-      .type = TL_EV_RESTORED,
-      .moment = {.id = 5, .view = 1, .position = 3, .closed = true}};
-
-  for (uint32_t version = 3; version <= 4; version++) {
-    lone_init (&l);
-    l.config.kept = NULL;
-    l.config.kept_map = NULL;
-    l.config.incarnation = 9;
-    l.config.spool = true;
-    l.record.spool = 5;
-    l.hello.version_min = l.hello.version_max = version;
-    l.hello.role = TL_SECONDARY;
-    l.hello.data = TL_EMPTY;
-    l.hello.member = 0;
-    l.hello.restored = (struct tl_moment){.id = 6, .view = 1, .position = 4};
-    lone_start (&l);
-    lone_step (&l, &read);
-    lone_hello (&l);
-    lone_welcome (&l);
-    tl_core_status (l.core, l.now, &s);
-    assert_says (s.may_promote_reason,
-                 version == 3 ? "being agreed" : "has a newer checkpoint");
-    lone_free (&l);
-  }
-}
-END_TEST
-
 UNIT_MAIN ("rollback", noticed_by_the_node, only_member, noticed_by_the_peer,
-           with_the_state_file, file_is_behind, peer_of_version_3)
+           with_the_state_file, file_is_behind)

@@ -170,37 +170,6 @@ START_TEST (fails_while_restored)
 }
 END_TEST
 
-/* A peer of protocol 3 would end the session at a frame that it does not know,
- * and does not say whether it has a spool.
- */
-START_TEST (peer_of_an_earlier_release)
-{
-  static struct lone l;
-
-  for (uint32_t version = 2; version <= 4; version++) {
-    bool reported = false;
-
-    lone_init (&l);
-    l.config.kept = NULL;
-    l.config.kept_map = NULL;
-    l.config.incarnation = 9;
-    l.config.spool = true;
-    l.hello.version_min = l.hello.version_max = version;
-    lone_start (&l);
-    lone_hello (&l);
-    lone_welcome (&l);
-    for (unsigned i = 0; i < l.update.n; i++)
-      reported = reported || l.update.actions[i].frame.type == TL_SPOOL;
-    ck_assert_int_eq (reported, version == 4);
-    tl_core_status (l.core, l.now, &s);
-    ck_assert (s.peer_known);
-    ck_assert_int_eq (s.peer_spool,
-                      version == 3 ? TL_SPOOL_UNKNOWN : TL_SPOOL_NONE);
-    lone_free (&l);
-  }
-}
-END_TEST
-
 static void
 requiring_pair (enum tl_policy policy)
 {
@@ -268,5 +237,4 @@ END_TEST
 UNIT_MAIN ("spool_sync", switchover_needs_it, switchover_by_force,
            handover_waits_for_the_giver, switchover_to_a_failed_spool,
            only_member_says_so, hangs_while_filling, hangs_while_reading,
-           fails_while_restored, peer_of_an_earlier_release,
-           required_spool_fails, required_spool_fills)
+           fails_while_restored, required_spool_fails, required_spool_fills)

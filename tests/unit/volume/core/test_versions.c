@@ -1,4 +1,4 @@
-/* What is said in which version of the protocol, and what is made of it. */
+/* What a handshake says, and what is made of it. */
 #include "lone.h"
 #include "unit.h"
 
@@ -15,85 +15,65 @@ said (void)
   return hello;
 }
 
-/* The bytes of a hello as version 1 has it, for N past views. */
-static size_t
-version_1_size (const struct tl_hello *hello)
+/* The bytes after the past views: those of version 2, and the rest. */
+#define POSITIONS 21
+#define COPIES 44
+
+/* The peer dials with the hello of VERSION, which is a prefix of today's. */
+static void
+dials_with (uint32_t version)
 {
-  struct tl_hello first = *hello;
+  struct tl_event event = {.type = TL_EV_CONNECTED, .connected.id = l.conn};
+  struct tl_frame frame = {.type = TL_HELLO};
+  struct tl_hello first = l.hello;
   unsigned char bytes[TL_SMALL_MAX];
 
-  first.version_min = 1;
-  return tl_hello_encode (&first, bytes);
+  first.version_min = version;
+  frame.payload = (uint32_t)tl_hello_encode (&first, bytes) - COPIES -
+                  (version == 1 ? POSITIONS : 0);
+  lone_step (&l, &event);
+  lone_give (&l, frame, bytes);
 }
 
-START_TEST (answer_is_of_the_peers_version)
+START_TEST (release_0_12_dials_with_a_short_hello)
 {
-  for (uint32_t version = 1; version <= TL_PROTOCOL_MAX; version++) {
-    struct tl_hello hello;
+  struct tl_status s;
+
+  for (uint32_t version = 1; version <= 2; version++) {
+    lone_init (&l);
+    lone_start (&l);
+    dials_with (version);
+    ck_assert_uint_eq (said ().version_min, 5);
+    ck_assert_uint_eq (said ().features, 2 | 4 | 8 | 16 | 64);
+    lone_welcome (&l);
+    tl_core_status (l.core, l.now, &s);
+    ck_assert (s.peer_known);
+    lone_free (&l);
+  }
+}
+END_TEST
+
+/* 0.1.0 speaks protocols up to 4, and 0.9.0 to 0.11.0 offer feature 32. */
+START_TEST (other_releases_are_refused)
+{
+  for (uint32_t version = 1; version <= 6; version++) {
+    const char *way = version <= 5 ? "to 0.12.0 first" : "the older node";
+    const struct tl_action *bye;
 
     lone_init (&l);
+    l.identity = "b";
     l.hello.version_max = version;
+    l.hello.features = version == 5 ? 32 : 0;
     lone_start (&l);
-    lone_hello (&l);
-    hello = said ();
-    ck_assert_uint_eq (hello.version_min, version);
-    ck_assert_uint_eq (hello.version_max, TL_PROTOCOL_MAX);
-    ck_assert ((lone_sent (&l, TL_HELLO)->frame.payload ==
-                version_1_size (&hello)) == (version == 1));
+    dials_with (version <= 5 ? 1 : version);
+    bye = lone_sent (&l, TL_BYE);
+    ck_assert (memmem (bye->small, bye->frame.payload, way, strlen (way)));
     lone_free (&l);
   }
 }
 END_TEST
 
-/* Whom it dials it knows nothing of yet. */
-START_TEST (first_hello_is_of_version_1)
-{
-  struct tl_event event = {.type = TL_EV_CONNECTED,
-                           .connected = {.id = 1, .dialled = true}};
-  struct tl_frame frame = {.type = TL_HELLO, .session = 77};
-  unsigned char bytes[TL_SMALL_MAX];
-
-  for (uint32_t version = 1; version <= TL_PROTOCOL_MAX; version++) {
-    struct tl_hello hello;
-
-    lone_init (&l);
-    lone_start (&l);
-    lone_step (&l, &event);
-    hello = said ();
-    ck_assert_uint_eq (hello.version_min, 1);
-    ck_assert_uint_eq (lone_sent (&l, TL_HELLO)->frame.payload,
-                       version_1_size (&hello));
-    l.hello.version_min = l.hello.version_max = version;
-    frame.payload = (uint32_t)tl_hello_encode (&l.hello, bytes);
-    lone_give (&l, frame, bytes);
-    /* A welcome with a payload is more than version 1 takes. */
-    ck_assert ((lone_sent (&l, TL_WELCOME)->frame.payload > 0) ==
-               (version >= 2));
-    lone_free (&l);
-  }
-}
-END_TEST
-
-/* One that could not remember what was waived is told so, and not connected. */
-START_TEST (waived_views_take_version_2)
-{
-  const struct tl_action *bye;
-
-  lone_init (&l);
-  l.config.arbiter = true;
-  l.hello.arbiter = 1;
-  l.record.waived[0] = (struct tl_past){.number = 2, .id = 3};
-  l.record.n_waived = 1;
-  l.hello.version_max = 1;
-  lone_start (&l);
-  lone_hello (&l);
-  bye = lone_sent (&l, TL_BYE);
-  ck_assert_ptr_nonnull (memmem (bye->small, bye->frame.payload, "arbiter", 7));
-  lone_free (&l);
-}
-END_TEST
-
-/* What a welcome of version 2 says: this node's answer to it. */
+/* LENGTH: of the payload, unless it is 0. */
 static void
 welcomed (const struct tl_hello *hello, size_t length)
 {
@@ -114,7 +94,6 @@ begin (void)
   l.hello.arbiter = 1;
   lone_start (&l);
   lone_hello (&l);
-  l.hello.version_min = 2;
 }
 
 /* It is read as a hello is: what does not hold begins no session. */
@@ -128,7 +107,10 @@ START_TEST (welcome_is_checked)
       l.hello.version_min = 1; /* a hello of version 1 does not belong here */
     if (what == 2)
       l.hello.size *= 2;
-    welcomed (&l.hello, what == 3 ? 100 : 0);
+    welcomed (&l.hello, what == 3   ? 100
+                        : what == 1 ? lone_sent (&l, TL_HELLO)->frame.payload -
+                                          COPIES - POSITIONS
+                                    : 0);
     tl_core_status (l.core, l.now, &s);
     ck_assert (s.peer_known == (what == 0));
     if (what != 0)
@@ -165,7 +147,6 @@ START_TEST (no_room_for_what_is_waived)
   for (unsigned i = 0; i < TL_WAIVED; i++)
     l.record.waived[i] = (struct tl_past){.number = 2 + i, .id = 3};
   l.record.n_waived = TL_WAIVED;
-  l.hello.version_min = 2;
   l.hello.waived[0] = (struct tl_past){.number = 2, .id = 4};
   l.hello.n_waived = 1;
   lone_start (&l);
@@ -236,5 +217,4 @@ END_TEST
 UNIT_MAIN ("versions", report_is_no_sign_of_life, hello_is_of_who_has_the_key,
            welcome_is_checked, welcome_tells_what_is_waived,
            no_room_for_what_is_waived, again_without_the_data,
-           answer_is_of_the_peers_version, first_hello_is_of_version_1,
-           waived_views_take_version_2)
+           release_0_12_dials_with_a_short_hello, other_releases_are_refused)

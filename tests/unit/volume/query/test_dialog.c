@@ -202,23 +202,6 @@ START_TEST (one_connection_carries_changes_until_it_is_dismissed)
 }
 END_TEST
 
-START_TEST (earlier_node_gets_whole_requests)
-{
-  struct step script[] = {
-      {true, ASK, "{'status':2,'text':'status has no option'}"},
-      {false, "{'command':'status'}", WHOLE ("a")},
-      {false, "{'command':'report','report':{'x':1}}", DONE},
-      {false, "{'command':'status'}", WHOLE ("b")},
-      {0}};
-
-  begin (script);
-  ck_assert (has_role ("a", FOR_EVER));
-  report ("{'x':1}");
-  ck_assert (has_role ("b", FOR_EVER));
-  end ();
-}
-END_TEST
-
 /* A late reply would be taken for that of the next request. */
 START_TEST (timeout_fork_and_new_socket_end_a_connection)
 {
@@ -269,6 +252,5 @@ END_TEST
 UNIT_MAIN ("dialog", changes_turn_one_value_into_the_other,
            long_key_is_not_repeated, changes_that_do_not_fit_leave_nothing,
            one_connection_carries_changes_until_it_is_dismissed,
-           earlier_node_gets_whole_requests,
            timeout_fork_and_new_socket_end_a_connection,
            link_of_another_user_ends_a_connection)

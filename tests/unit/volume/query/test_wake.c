@@ -70,14 +70,4 @@ START_TEST (node_changes_and_restarts)
 }
 END_TEST
 
-START_TEST (earlier_node_is_polled)
-{
-  struct wake wake = {0};
-
-  ck_assert (dprintf (subscribed (&wake), "{\"status\":0}\n") > 0);
-  ck_assert (await (&wake, FOR_EVER));
-  ck_assert (await (&wake, FOR_EVER));
-}
-END_TEST
-
-UNIT_MAIN ("wake", node_changes_and_restarts, earlier_node_is_polled)
+UNIT_MAIN ("wake", node_changes_and_restarts)

@@ -48,7 +48,6 @@ some_hello (void *bytes)
   hello.incarnation = 1 + below (3);
   hello.arbiter = life.lone.config.arbiter;
   if (percent (30)) {
-    hello.version_min = TL_PROTOCOL_MAX;
     hello.position = UINT64_MAX; /* never behind */
     hello.reads = percent (10);
     hello.restored = (struct tl_moment){.id = below (2),
@@ -83,6 +82,7 @@ fill (struct tl_frame *frame, unsigned char *bytes)
 
   switch (frame->type) {
   case TL_HELLO:
+  case TL_WELCOME:
     frame->payload = (uint32_t)some_hello (bytes);
     break;
   case TL_HANDOVER:
@@ -250,8 +250,8 @@ answer (struct conn *conn, const struct tl_frame *to, unsigned char *payload)
     if (conn->dialled) {
       frame.type = TL_HELLO;
       frame.session = rng_next (&life.rng) | 1;
-      fill (&frame, payload);
     }
+    fill (&frame, payload);
     conn->session = frame.session;
     break;
   case TL_VIEW:

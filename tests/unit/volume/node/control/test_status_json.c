@@ -346,8 +346,7 @@ START_TEST (volume_is_read_back)
   ck_assert (is.promotion.loss == TL_LOSS_POSSIBLE && is.promotion.resumed);
   ck_assert (is.spool == status.spool && is.peer_spool == status.spool);
   ck_assert (is.spool_path && is.spool_ram_only);
-  ck_assert (is.plain_device == 6 && is.knows_ublk && is.ublk_holds);
-  ck_assert (is.knows_user_copy);
+  ck_assert (is.plain_device == 6 && is.ublk_holds);
   ck_assert (is.arbiter.shared == TL_NO && is.arbiter.comparing);
   ck_assert (is.arbiter.seeding == TL_SEEDING_PEER && is.arbiter.reloaded == 6);
   ck_assert (is.verify.active && is.verify.interrupted);
@@ -385,7 +384,7 @@ START_TEST (takeover_is_read_back)
   is = takeover_status_of (node = answer ());
   ck_assert (is.volume.log_waits && is.volume.ublk_serves);
   ck_assert (is.volume.peer_parameters.detection == TL_BY_DEADLINE);
-  ck_assert (is.takes_reports && is.lists_findings && is.peer.current);
+  ck_assert (is.peer.current);
   ck_assert_int_eq (serving_report (&is).age, 1000);
   ck_assert (is.service.has_pool == TL_YES && is.peer_service.up);
   ck_assert (is.write_through.on && is.write_through.for_one_copy);

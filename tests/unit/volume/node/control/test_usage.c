@@ -82,7 +82,7 @@ START_TEST (frame_limits_the_usage)
   char large[1024];
 
   snprintf (large, sizeof large, ",\"usage\":{\"pools\":[\"%0900d\"]}", 0);
-  ck_assert_int_eq (decode (""), 0); /* from an earlier release */
+  ck_assert_int_eq (decode (""), 0); /* from 0.12.0 */
   ck_assert_int_eq (decode (",\"usage\":{\"pools\":[[]]}"), -1);
   ck_assert_int_eq (decode (large), -1);
 }

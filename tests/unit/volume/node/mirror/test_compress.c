@@ -330,8 +330,8 @@ END_TEST
 
 START_TEST (the_offer)
 {
-  struct tl_hello hello = {.version_min = 1,
-                           .version_max = 1,
+  struct tl_hello hello = {.version_min = TL_PROTOCOL,
+                           .version_max = TL_PROTOCOL,
                            .volume = "slog0",
                            .node = "a",
                            .size = SIZE,
