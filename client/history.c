@@ -1,6 +1,7 @@
 /* twinlog history and twinlog test-alert. */
 #include "arguments.h"
 #include "commands.h"
+#include "lib/cleanup.h"
 #include "lib/exit.h"
 #include "history/alert.h"
 #include "history/archive.h"
@@ -40,7 +41,7 @@ records_events (const json_t *node)
 static void
 add_gaps (json_t *notes, const char *control, const char *volume)
 {
-  json_t *node = status_of (control, volume, NULL);
+  json_auto_t *node = status_of (control, volume, NULL);
   struct takeover_status is = takeover_status_of (node);
   const char *gap = NULL;
 
@@ -52,7 +53,6 @@ add_gaps (json_t *notes, const char *control, const char *volume)
     gap = "the other machine sends no events now, so its latest are missing";
   if (gap)
     json_array_append_new (notes, json_sprintf ("%s: %s", volume, gap));
-  json_decref (node);
 }
 
 /* The names of the volumes in question, as keys. */
@@ -123,7 +123,7 @@ int
 command_history (const struct arguments *arguments)
 {
   char error[EVENT_TEXT];
-  json_t *entries = archive_read (
+  json_auto_t *entries = archive_read (
       arguments->volume, arguments->given[OPTION_ALL] ? READ_ALL : 10 * SHOWN,
       error);
   json_t *events, *volumes;
@@ -144,7 +144,6 @@ command_history (const struct arguments *arguments)
     show (arguments, events, volumes);
   json_decref (volumes);
   json_decref (events);
-  json_decref (entries);
   return status ?: command_written ();
 }
 
@@ -182,11 +181,11 @@ send_test (const struct alert *alert)
 int
 command_test_alert (const struct arguments *arguments)
 {
-  json_t *node =
+  json_auto_t *node =
       status_of (arguments->value[OPTION_CONTROL], arguments->volume, NULL);
   const char *volume = arguments->volume ?: text_in (node, "name");
-  struct tl_parameters file = {0};
-  json_t *events = json_array ();
+  AUTO (tl_parameters_clear) struct tl_parameters file = {0};
+  json_auto_t *events = json_array ();
   char error[1024];
   int status;
 
@@ -208,8 +207,5 @@ command_test_alert (const struct arguments *arguments)
   if (status == TL_DONE && !archive_is_persistent ())
     puts ("warning: an alert after a reset or crash needs Storage=persistent "
           "in journald.conf(5)");
-  tl_parameters_clear (&file);
-  json_decref (events);
-  json_decref (node);
   return status ?: command_written ();
 }

@@ -1,5 +1,6 @@
 #include "bench/bench.h"
 #include "bench/channel.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/say.h"
 
@@ -260,7 +261,7 @@ link_measure (const char *address, const struct bench_list *sizes,
               int64_t duration, struct bench_link *link, char *error,
               size_t error_size)
 {
-  char *payload = calloc (1, BENCH_SIZE_MAX);
+  AUTO_FREE char *payload = calloc (1, BENCH_SIZE_MAX);
   struct tl_address peer;
   int status = TL_DONE;
 
@@ -279,7 +280,6 @@ link_measure (const char *address, const struct bench_list *sizes,
         "cannot measure the link to %s: %m; does twinlog bench --answer "
         "run there?",
         address);
-  free (payload);
   return status;
 }
 
@@ -287,7 +287,7 @@ void
 link_measure_awake (const char *address, const struct bench_list *sizes,
                     int64_t duration, struct bench_link *link)
 {
-  int device = open ("/dev/cpu_dma_latency", O_WRONLY | O_CLOEXEC);
+  AUTO_CLOSE int device = open ("/dev/cpu_dma_latency", O_WRONLY | O_CLOEXEC);
   int32_t latency = 0; /* microseconds, as long as it is open */
   struct bench_link awake = {.rdma = link->rdma};
   char error[256];
@@ -299,5 +299,4 @@ link_measure_awake (const char *address, const struct bench_list *sizes,
           TL_DONE)
     for (unsigned i = 0; i < awake.n; i++)
       link->ping[i].awake = awake.ping[i].p50;
-  close (device);
 }

@@ -9,6 +9,7 @@
 #include "commands.h"
 #include "query/control.h"
 #include "query/facts.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "query/pacemaker.h"
 #include "status/saturated.h"
@@ -215,7 +216,7 @@ check_pacemaker (const struct tl_node_config *config, struct report *report)
 static json_t *
 check_sharing (const struct tl_node_config *config, struct report *report)
 {
-  json_t *node = check_arbiter (config);
+  json_auto_t *node = check_arbiter (config);
   json_t *shared = json_incref (json_object_get (node, "arbiter-shared"));
   char line[1024];
 
@@ -226,7 +227,6 @@ check_sharing (const struct tl_node_config *config, struct report *report)
     else
       json_array_append_new (report->warnings, tl_json_string (line));
   }
-  json_decref (node);
   return shared;
 }
 
@@ -256,13 +256,10 @@ check_services (const struct arguments *arguments)
 static bool
 is_enabled (const char *volume)
 {
-  glob_t found = {0};
-  bool is =
-      glob (host_path ("/etc/systemd/system/*/twinlog@%s.service", volume), 0,
-            NULL, &found) == 0;
+  AUTO (globfree) glob_t found = {0};
 
-  globfree (&found);
-  return is;
+  return glob (host_path ("/etc/systemd/system/*/twinlog@%s.service", volume),
+               0, NULL, &found) == 0;
 }
 
 /* Is the only word a running volume that has no file, and needs none? */
@@ -354,7 +351,7 @@ check_node (const struct arguments *arguments)
       report.status = TL_FAILED;
   }
   if (report.json) {
-    json_t *answer = json_pack (
+    json_auto_t *answer = json_pack (
         "{s:o?, s:b, s:O, s:O*, s:o*, s:O*}", "parameters", values, "running",
         running, "problems", report.problems, "takeover", takeover, "pacemaker",
         managed ? json_true () : NULL, "arbiter-shared", shared);
@@ -365,7 +362,6 @@ check_node (const struct arguments *arguments)
       json_object_set (answer, "fence-proof", proof);
     json_dumpf (answer, stdout, JSON_INDENT (2));
     putchar ('\n');
-    json_decref (answer);
   } else if (proof) {
     json_decref (values);
     check_takeover_show (takeover);

@@ -13,10 +13,9 @@
 static void
 ask (const struct tl_node_config *config, struct node_status *status)
 {
-  json_t *node = status_of (config->control, config->volume, NULL);
+  json_auto_t *node = status_of (config->control, config->volume, NULL);
 
   node_status_parse (node, status);
-  json_decref (node);
 }
 
 /* The agent's next line; NULL if the agent is gone. */

@@ -129,7 +129,7 @@ replace (const char *path, const json_t *nodes)
 int
 command_metrics (const struct arguments *arguments)
 {
-  json_t *nodes = json_array ();
+  json_auto_t *nodes = json_array ();
   int status = ask_all (arguments, nodes), written;
 
   for (size_t i = 0; i < json_array_size (nodes); i++)
@@ -140,6 +140,5 @@ command_metrics (const struct arguments *arguments)
     metrics_write (nodes, stdout);
     written = command_written ();
   }
-  json_decref (nodes);
   return written == TL_DONE ? status : written;
 }

@@ -207,7 +207,7 @@ int
 command_maintenance (const struct arguments *arguments)
 {
   char why[1024];
-  json_t *node = NULL;
+  json_auto_t *node = NULL;
   int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, why,
                                    sizeof why);
   struct takeover_status is = takeover_status_of (node);
@@ -219,6 +219,5 @@ command_maintenance (const struct arguments *arguments)
   else
     status = arguments->setting ? change_state (arguments, is.volume.name)
                                 : show_state (&is);
-  json_decref (node);
   return status;
 }

@@ -149,7 +149,7 @@ await_result (const struct arguments *arguments, struct request *r)
 static int
 find_volume (const struct arguments *arguments, struct request *r)
 {
-  json_t *node = NULL;
+  json_auto_t *node = NULL;
   int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node,
                                    r->why, sizeof r->why);
   struct takeover_status is = takeover_status_of (node);
@@ -168,7 +168,6 @@ find_volume (const struct arguments *arguments, struct request *r)
     status = command_explain (
         TL_FAILED, r->why, sizeof r->why,
         "write-through needs takeover=; see nbdkit-twinlog-plugin(1)");
-  json_decref (node);
   return status;
 }
 
@@ -178,7 +177,7 @@ find_volume (const struct arguments *arguments, struct request *r)
 static int
 show_state (const struct arguments *arguments)
 {
-  json_t *node =
+  json_auto_t *node =
       status_of (arguments->value[OPTION_CONTROL], arguments->volume, NULL);
   const json_t *is = json_object_get (node, KEY);
   char state[32];
@@ -187,7 +186,6 @@ show_state (const struct arguments *arguments)
                  : node              ? "off"
                                      : "unknown",
                  state, sizeof state);
-  json_decref (node);
   return command_complain (TL_USAGE,
                            "write-through is %s; to change it, run twinlog "
                            "write-through [VOLUME] on|off",

@@ -2,6 +2,7 @@
  * of twinlog-agent(7).
  */
 #include "agent/watcher.h"
+#include "lib/cleanup.h"
 
 #include <stdlib.h>
 
@@ -28,8 +29,8 @@ order_of (struct tl_maintenance m)
 static void
 recall (struct agent *a)
 {
-  char *text = machine_load (RECORD_MAINTENANCE, 0);
-  json_t *record = text ? json_loads (text, 0, NULL) : NULL;
+  AUTO_FREE char *text = machine_load (RECORD_MAINTENANCE, 0);
+  json_auto_t *record = text ? json_loads (text, 0, NULL) : NULL;
   int64_t stored_at = number_in (record, "time");
   struct tl_maintenance_order order = {decimal_in (record, "number"),
                                        milliseconds_in (record, "seconds"),
@@ -39,28 +40,24 @@ recall (struct agent *a)
   if (number_in (record, "version") == RECORD_VERSION && stored_at >= 0)
     tl_maintenance_recall (&a->facts.memory.maintenance, order,
                            machine_calendar () - stored_at);
-  json_decref (record);
-  free (text);
 }
 
 static void
 store (struct watcher *w)
 {
   struct tl_maintenance_order order = order_of (w->a->facts.memory.maintenance);
-  json_t *record = json_pack ("{s:o, s:f, s:b, s:i, s:I}", "number",
-                              tl_decimal_json (order.number), "seconds",
-                              (double)order.left / TL_SECOND_MS, "estimated",
-                              order.estimated, "version", RECORD_VERSION,
-                              "time", (json_int_t)machine_calendar ());
-  char *text = json_dumps (record, JSON_COMPACT);
+  json_auto_t *record = json_pack (
+      "{s:o, s:f, s:b, s:i, s:I}", "number", tl_decimal_json (order.number),
+      "seconds", (double)order.left / TL_SECOND_MS, "estimated",
+      order.estimated, "version", RECORD_VERSION, "time",
+      (json_int_t)machine_calendar ());
+  AUTO_FREE char *text = json_dumps (record, JSON_COMPACT);
   bool done = text && machine_store (RECORD_MAINTENANCE, 0, text);
 
   if (!done && !w->order_at)
     tl_log (TL_WARNING, "cannot write %s: %m",
             machine_record_name (RECORD_MAINTENANCE, 0));
   w->order_at = done ? 0 : w->now + STORE_AGAIN;
-  json_decref (record);
-  free (text);
 }
 
 /* The expiry is recorded too, since the wall clock may be set back. */

@@ -1,5 +1,6 @@
 /* Which pools have their log on the volume, and where they are (T8). */
 #include "agent/agent.h"
+#include "lib/cleanup.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -301,11 +302,9 @@ pool_record_serial (const struct pool *pool)
 static bool
 is_recorded (const struct pool *pool)
 {
-  char *text = machine_load (RECORD_SERIAL, pool->is.guid);
-  bool same = text && pool->serial && strtoull (text, NULL, 10) == pool->serial;
+  AUTO_FREE char *text = machine_load (RECORD_SERIAL, pool->is.guid);
 
-  free (text);
-  return same;
+  return text && pool->serial && strtoull (text, NULL, 10) == pool->serial;
 }
 
 /* The kernel's statistics answer while zpool hangs, but have no GUID. */

@@ -3,6 +3,7 @@
  * "pool", and whether it is "releasable".
  */
 #include "agent/watcher.h"
+#include "lib/cleanup.h"
 
 #include <string.h>
 
@@ -11,10 +12,9 @@
 static json_t *
 load (void)
 {
-  char *text = machine_load (RECORD_HELD, 0);
+  AUTO_FREE char *text = machine_load (RECORD_HELD, 0);
   json_t *note = json_loads (text, 0, NULL);
 
-  free (text);
   return note ?: json_object ();
 }
 
@@ -38,15 +38,13 @@ set_entry (json_t *note, const char *device, uint64_t pool, bool releasable)
 static void
 store (const json_t *note, bool voids)
 {
-  json_t *old = load ();
-  char *text = allocated (json_dumps (note, 0));
+  json_auto_t *old = load ();
+  AUTO_FREE char *text = allocated (json_dumps (note, 0));
 
   if (!json_equal (old, note) &&
       (json_object_size (note) == 0 ||
        (!machine_store (RECORD_HELD, 0, text) && voids)))
     machine_store (RECORD_HELD, 0, NULL);
-  free (text);
-  json_decref (old);
 }
 
 void
@@ -112,7 +110,7 @@ clear (const struct agent *a, struct labelled *unused, json_t *note)
                    DISK_LIMIT / 3, results);
   for (unsigned i = 0; i < unused->n; i++) {
     const struct disk *disk = &unused->disks[i];
-    char *device = machine_resolve (disk->whole);
+    AUTO_FREE char *device = machine_resolve (disk->whole);
 
     if (use[i] && results[i] == TL_RESULT_DONE)
       inform ("released the reservation of %s", disk->whole);
@@ -121,7 +119,6 @@ clear (const struct agent *a, struct labelled *unused, json_t *note)
               disk->whole, disk->why);
     if (results[i] == TL_RESULT_DONE || !device)
       json_object_del (note, disk->whole);
-    free (device);
   }
   free (unused->leaves);
   free (results);
@@ -131,7 +128,7 @@ clear (const struct agent *a, struct labelled *unused, json_t *note)
 void
 release_disks (const struct agent *a)
 {
-  json_t *note = load ();
+  json_auto_t *note = load ();
   struct labelled unused = unused_disks (a, note);
 
   if (unused.n > 0 && a->keys.own && !a->options.dry_run) {
@@ -139,7 +136,6 @@ release_disks (const struct agent *a)
     store (note, false);
   }
   free (unused.disks);
-  json_decref (note);
 }
 
 static void

@@ -1,5 +1,6 @@
 /* The watcher resets its machine: rule U5 of twinlog-agent(7). */
 #include "agent/watcher.h"
+#include "lib/cleanup.h"
 
 /* Milliseconds. */
 #define RECORD_LIMIT 3000
@@ -28,14 +29,12 @@ start_recorder (struct watcher *w)
       .input = {sizeof (struct record_input),
                 {ARRAY (struct record_input, text, size)}}};
   /* A file that was not loaded yet must not be replaced. */
-  char *text = w->stored ? claims_format (w) : NULL;
-  bool started = work_try (
+  AUTO_FREE char *text = w->stored ? claims_format (w) : NULL;
+
+  return work_try (
       w, &w->recorder, &kind,
       &(struct record_input){text, text ? (unsigned)strlen (text) + 1 : 0,
                              w->store_at != 0});
-
-  free (text);
-  return started;
 }
 
 /* True if it has stored the record. */

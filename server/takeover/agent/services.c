@@ -3,6 +3,7 @@
  * repair skip what is served already (T2).
  */
 #include "agent/agent.h"
+#include "lib/cleanup.h"
 
 #include <string.h>
 
@@ -28,12 +29,11 @@ services_are_stopped (void)
 static json_t *
 load (void)
 {
-  char *text = machine_has_record (RECORD_STARTED, 0)
-                   ? machine_load (RECORD_SERVED, 0)
-                   : NULL;
+  AUTO_FREE char *text = machine_has_record (RECORD_STARTED, 0)
+                             ? machine_load (RECORD_SERVED, 0)
+                             : NULL;
   json_t *record = text ? json_loads (text, 0, NULL) : NULL;
 
-  free (text);
   return record ?: json_object ();
 }
 
@@ -49,13 +49,12 @@ entry_of (const json_t *record, const struct pool *pool)
 static bool
 store (json_t *record)
 {
-  char *text = json_dumps (record, JSON_COMPACT);
+  AUTO_FREE char *text = json_dumps (record, JSON_COMPACT);
   bool stored = text && machine_store (RECORD_SERVED, 0, text);
 
   if (!stored)
     tl_log (TL_WARNING, "cannot write %s: %m",
             machine_record_name (RECORD_SERVED, 0));
-  free (text);
   json_decref (record);
   return stored;
 }
@@ -64,7 +63,7 @@ struct served_record
 served_load (const struct agent *a)
 {
   struct served_record record = {0};
-  json_t *all = load ();
+  json_auto_t *all = load ();
 
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
     const json_t *entry = entry_of (all, &a->pools[p]);
@@ -76,7 +75,6 @@ served_load (const struct agent *a)
           .started = status_is_true (entry, "started"),
           .exported = status_is_true (entry, "exported")};
   }
-  json_decref (all);
   return record;
 }
 

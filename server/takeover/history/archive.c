@@ -1,6 +1,7 @@
 #include "history/archive.h"
 #include "file/file.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/log.h"
 #include "lib/run.h"
@@ -28,11 +29,10 @@ archive_exists (void)
 bool
 archive_is_persistent (void)
 {
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
   bool in_ram = glob (host_path ("/run/log/journal/*[0-9a-f]/system.journal"),
                       0, NULL, &files) == 0;
 
-  globfree (&files);
   return !in_ram;
 }
 
@@ -40,7 +40,7 @@ static bool
 send_fields (const char *fields, int flags)
 {
   const struct timeval limit = {.tv_sec = 1};
-  int fd = socket (AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | flags, 0);
+  AUTO_CLOSE int fd = socket (AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | flags, 0);
   char why[TL_WHY];
   bool sent;
 
@@ -49,7 +49,6 @@ send_fields (const char *fields, int flags)
   setsockopt (fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
   sent = volume_connect (fd, host_path (SOCKET), why) == 0 &&
          write (fd, fields, strlen (fields)) > 0;
-  close (fd);
   return sent;
 }
 
@@ -135,6 +134,7 @@ archive_read (const char *volume, unsigned most, char error[EVENT_TEXT])
 {
   static const char id[] = "MESSAGE_ID=" ARCHIVE_ID;
   char lines[32], match[TL_NAME_SIZE + 32], *rest, *line;
+  AUTO (run_clear)
   struct run run = {.argv = WORDS ("journalctl", "--system", "--quiet", "--all",
                                    "--output=json",
                                    "--output-fields=TWINLOG_DATA,TWINLOG_RESET",
@@ -154,6 +154,5 @@ archive_read (const char *volume, unsigned most, char error[EVENT_TEXT])
               run.errors);
   else
     snprintf (error, EVENT_TEXT, "journalctl has status %d", run.status);
-  run_clear (&run);
   return entries;
 }

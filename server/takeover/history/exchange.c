@@ -33,7 +33,7 @@ exchange_receive (struct exchange *x, const struct takeover_status *node,
     x->taken = 0;
   }
   json_array_foreach (next, i, offered) {
-    json_t *event = x->taken < TAKEN_MOST ? event_checked (offered) : NULL;
+    json_auto_t *event = x->taken < TAKEN_MOST ? event_checked (offered) : NULL;
 
     if (!event)
       continue;
@@ -49,7 +49,6 @@ exchange_receive (struct exchange *x, const struct takeover_status *node,
       json_array_append (fresh, event);
       x->taken++;
     }
-    json_decref (event);
   }
   return fresh;
 }

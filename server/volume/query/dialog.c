@@ -85,11 +85,10 @@ next_request (struct dialog *d, const struct call *call)
 static int
 exchange (struct dialog *d, const struct call *call, json_t **answer)
 {
-  json_t *request = next_request (d, call);
+  json_auto_t *request = next_request (d, call);
   int status = control_exchange (d->fd, call->path, request, call->until,
                                  answer, call->error, call->error_size);
 
-  json_decref (request);
   return status == TL_DONE
              ? control_result (answer, call->error, call->error_size)
              : status;

@@ -264,7 +264,7 @@ static int
 ask_node (const char *control, const char *volume, json_t *request,
           unsigned timeout, json_t **node, char *error, size_t error_size)
 {
-  json_t *answer;
+  json_auto_t *answer = NULL;
   int status = control_request (control, volume, request, timeout, &answer,
                                 error, error_size);
   json_t *given = json_object_get (answer, "node");
@@ -272,7 +272,6 @@ ask_node (const char *control, const char *volume, json_t *request,
   if (status == TL_DONE)
     status = status_check (given, control, volume, error, error_size);
   *node = status == TL_DONE ? json_incref (given) : NULL;
-  json_decref (answer);
   return status;
 }
 

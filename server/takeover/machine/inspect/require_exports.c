@@ -15,6 +15,7 @@
 #include "serve/serve.h"
 #include "machine/inspect/inspect.h"
 
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 
 static json_t *
@@ -170,10 +171,9 @@ require_exports (const struct requiring *r, json_t *shared)
 static void
 add_to_set (json_t *set, json_t *export)
 {
-  char *text = allocated (json_dumps (export, 0));
+  AUTO_FREE char *text = allocated (json_dumps (export, 0));
 
   json_object_set_new (set, text, export);
-  free (text);
 }
 
 static void
@@ -241,12 +241,11 @@ own_exports (void)
 
   json_object_foreach (typed, directory, clients)
     json_object_foreach (clients, client, options) {
-      json_t *item =
+      json_auto_t *item =
           requirement (directory, client, json_string_value (options));
 
       json_object_set (member (exports, require_text (item, 1)),
                        require_text (item, 2), json_array_get (item, 3));
-      json_decref (item);
     }
   json_decref (typed);
   return exports;
@@ -324,7 +323,7 @@ compare (const struct requiring *r, const json_t *lacks, json_t *exported)
 void
 require_check_offers (const struct requiring *r, const json_t *lacks)
 {
-  json_t *exported = json_object ();
+  json_auto_t *exported = json_object ();
   const json_t *offer;
   bool any = false;
 
@@ -344,5 +343,4 @@ require_check_offers (const struct requiring *r, const json_t *lacks)
                                   : json_object_get (lacks, key)));
     r->into->is.serves_some = tl_fact_of (any);
   }
-  json_decref (exported);
 }

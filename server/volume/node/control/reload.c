@@ -1,5 +1,6 @@
 /* The steps of a reload up to the core's command: reload.h. */
 #include "node/shared.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -83,13 +84,11 @@ command (struct tl_node *node)
 static bool
 is_denied (const char *path)
 {
-  char *copy = strdup (path);
-  bool denied = copy && access (path, R_OK | W_OK) == -1 &&
-                (errno != ENOENT || access (dirname (copy), W_OK) == -1) &&
-                (errno == EACCES || errno == EROFS);
+  AUTO_FREE char *copy = strdup (path);
 
-  free (copy);
-  return denied;
+  return copy && access (path, R_OK | W_OK) == -1 &&
+         (errno != ENOENT || access (dirname (copy), W_OK) == -1) &&
+         (errno == EACCES || errno == EROFS);
 }
 
 static void
