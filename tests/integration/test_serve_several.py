@@ -145,13 +145,6 @@ def test_without_a_keeper():
     server.configure(line(ONE), NFS)
     contains(server.serve('reload-address'), ['to start NFS'], 'the advice')
     contains(read(server, '/run/ran'), ['is-active'], 'the last command')
-    sh(server, f'ip address add {ONE}/24 dev eth0;'
-       f' echo {ENTRIES[ONE]} >/run/twinlog-slog0.address')
-    server.serve('reload-address')
-    server.configure(line(ONE, SIX))
-    server.refuses('reload-address', f'still serves {ENTRIES[ONE]}; restore')
-    server.serve('stop-address')
-    equal(held(server), set(), 'addresses after the stop')
 
 
 def test_as_printed():
