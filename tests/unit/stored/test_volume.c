@@ -304,6 +304,24 @@ START_TEST (spool_3)
 }
 END_TEST
 
+/* The first layout also called itself version 1, and has no reader.  It must
+ * never pass for a spool with other content, even on a larger partition.
+ */
+START_TEST (spool_draft_is_not_misread)
+{
+  struct tl_spool_config config = unpack_spool ("spool-draft.gz");
+  struct tl_spool *spool;
+
+  ck_assert_int_eq (tl_spool_open (&spool, &config, error, sizeof error),
+                    TL_SPOOL_UNUSABLE);
+  assert_says (error, "its end is missing");
+  ck_assert_int_eq (truncate (config.path, 4 * MIB), 0);
+  ck_assert_int_eq (tl_spool_open (&spool, &config, error, sizeof error),
+                    TL_SPOOL_UNUSABLE);
+  assert_says (error, "it is not what was written");
+}
+END_TEST
+
 /* These two files are found by the name of the state file. */
 static struct tl_node node = {
     .config = {.volume = "slog0", .node = "alpha", .size = SIZE}};
@@ -411,4 +429,5 @@ START_TEST (store_2)
 END_TEST
 
 UNIT_MAIN ("stored-volume", state_files, arbiter_records, arbiter_disk, spool_1,
-           spool_2, spool_3, saved_copy, checkpoint_file, store_1, store_2)
+           spool_2, spool_3, spool_draft_is_not_misread, saved_copy,
+           checkpoint_file, store_1, store_2)
