@@ -1,4 +1,4 @@
-// The dialog of a planned move.  twinlog-move decides whether the move is safe:
+// The dialog of a planned move.  twinlog move decides whether the move is safe:
 // first in a dry run, and again when it is confirmed.
 import {h, onClick, update} from './dom.js';
 import {peerName} from './pair.js';
@@ -13,7 +13,7 @@ const STAGES = {
   checked: ['good', 'The checks have passed. These steps will run:'],
   refused: ['danger', 'The move is not possible now. Nothing was changed.'],
   moving: ['info', 'Moving. The move continues if you close this page.'],
-  moved: ['good', 'twinlog-move has finished'],
+  moved: ['good', 'twinlog move has finished'],
   failed: ['danger', 'The move did not complete'],
   lost: ['warning', 'The connection was lost. The move may still be running.'],
 };
@@ -33,7 +33,7 @@ const dialog = /** @type {HTMLDialogElement} */ (
 let current;
 
 /**
- * With takeover=, twinlog-move finds the pools.  Without it, they are those
+ * With takeover=, twinlog move finds the pools.  Without it, they are those
  * that twinlog-pools has reported.
  * @param {Status} status
  */
@@ -41,7 +41,7 @@ function command(status) {
   const pools = status.takeover === 'off' && status.machine &&
     status.machine.pools;
 
-  return ['twinlog-move', status.name,
+  return ['twinlog', 'move', status.name,
           ...(pools || []).filter(({place}) => place === 'here')
             .map(({name}) => `--pool=${name}`)];
 }
@@ -60,8 +60,8 @@ function show(move) {
     h('p', {}, `The services of the pools stop on ${status.node}, and their ` +
       `clients wait until ${peerName(status)} serves them.`),
     notice('move-stage', ...STAGES[stage]),
-    output && h('pre', {'tabindex': 0, 'aria-label': 'Output of twinlog-move'},
-                output.replace(/^twinlog-move: /gm, '')),
+    output && h('pre', {'tabindex': 0, 'aria-label': 'Output of twinlog move'},
+                output.replace(/^twinlog(-move)?: /gm, '')),
     h('footer', {},
       asking && h('button.primary',
                   {'id': 'confirm', 'data-action': 'confirm',
