@@ -2,6 +2,7 @@
 #include "lib/host.h"
 #include "lib/say.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 #include "attach/device.h"
 #include "query/status.h"
@@ -15,7 +16,7 @@ const char *
 names_only_volume (char error[NAMES_ERROR])
 {
   static char name[TL_NAME_SIZE];
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {0};
   unsigned n = 0;
   bool certain;
 
@@ -33,7 +34,6 @@ names_only_volume (char error[NAMES_ERROR])
       snprintf (error + used, NAMES_ERROR - used, "%s%s", n++ ? ", " : "",
                 name);
     }
-  volume_list_clear (&list);
   return n == 1 ? name : NULL;
 }
 
@@ -42,14 +42,13 @@ bool
 names_is_volume (const char *name)
 {
   char device[DEVICE_NAME_SIZE];
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {0};
   bool is;
 
   if (!tl_name_valid (name))
     return false;
   volume_list (&list, name);
   is = list.n > 0;
-  volume_list_clear (&list);
   device_name_path (name, device);
   return is || access (host_path ("%s", device), F_OK) == 0;
 }
@@ -58,12 +57,11 @@ json_t *
 names_pools (const char *volume)
 {
   json_t *names = json_array ();
-  struct pools_file file;
+  AUTO (pools_file_clear) struct pools_file file = {0};
 
   pools_file_read (volume, TL_FILE_OWN, &file);
   for (unsigned i = 0; i < file.n; i++)
     json_array_append_new (names, json_string (file.pools[i].name));
-  pools_file_clear (&file);
   return names;
 }
 
@@ -72,19 +70,18 @@ names_volume_of (const char *pool)
 {
   static char name[TL_NAME_SIZE];
   const char *found = NULL;
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {0};
 
   volume_list (&list, NULL);
   for (size_t v = 0; v < list.n && !found; v++) {
-    json_t *pools = names_pools (list.all[v].name), *entry;
+    json_auto_t *pools = names_pools (list.all[v].name);
+    json_t *entry;
     size_t i;
 
     json_array_foreach (pools, i, entry)
       if (strcmp (json_string_value (entry), pool) == 0)
         found = memcpy (name, list.all[v].name, sizeof name);
-    json_decref (pools);
   }
-  volume_list_clear (&list);
   return found;
 }
 
@@ -93,32 +90,30 @@ names_unreadable (void)
 {
   static char name[TL_NAME_SIZE];
   const char *found = NULL;
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {0};
 
   volume_list (&list, NULL);
   for (size_t v = 0; v < list.n && !found; v++) {
-    struct pools_file file;
+    AUTO (pools_file_clear) struct pools_file file = {0};
 
     pools_file_read (list.all[v].name, TL_FILE_OWN, &file);
     if (file.unknown)
       found = memcpy (name, list.all[v].name, sizeof name);
-    pools_file_clear (&file);
   }
-  volume_list_clear (&list);
   return found;
 }
 
 static bool
 node_reports (const struct volume *volume, const char *pool)
 {
-  json_t *node = status_of (volume->control, volume->name, NULL), *entry;
+  json_auto_t *node = status_of (volume->control, volume->name, NULL);
+  json_t *entry;
   bool found = false;
   size_t i;
 
   json_array_foreach (
       json_object_get (json_object_get (node, "service"), "pools"), i, entry)
     found |= status_says (entry, "name", pool);
-  json_decref (node);
   return found;
 }
 
@@ -137,7 +132,7 @@ was_set_up_for (const struct volume *volume, const char *pool)
 static bool
 is_used_by (const struct volume *volume, const char *pool)
 {
-  struct pools_file file;
+  AUTO (pools_file_clear) struct pools_file file = {0};
   bool found = false;
 
   pools_file_read (volume->name, TL_FILE_OWN, &file);
@@ -146,7 +141,6 @@ is_used_by (const struct volume *volume, const char *pool)
   if (file.n == 0)
     found = was_set_up_for (volume, pool) ||
             (file.unknown && node_reports (volume, pool));
-  pools_file_clear (&file);
   return found;
 }
 
@@ -166,7 +160,7 @@ const char *
 names_resolve (const char *word, char *error, size_t error_size)
 {
   char candidates[NAMES_ERROR] = "";
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {0};
   unsigned n = 0;
 
   if (strpbrk (word, "=/") || names_is_volume (word))
@@ -185,7 +179,6 @@ names_resolve (const char *word, char *error, size_t error_size)
       snprintf (candidates + used, sizeof candidates - used, "%s%s",
                 n++ ? ", " : "", v->name);
   }
-  volume_list_clear (&list);
   if (n <= 1)
     return n ? keep (candidates) : word;
   snprintf (error, error_size, "several volumes have a pool %s; name one: %s",
@@ -196,7 +189,7 @@ names_resolve (const char *word, char *error, size_t error_size)
 void
 names_explain (const char *name, char *error, size_t error_size)
 {
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {0};
   unsigned n = 0;
 
   if (!name || names_is_volume (name))
@@ -213,5 +206,4 @@ names_explain (const char *name, char *error, size_t error_size)
       snprintf (error + used, error_size - used, "%s %s", n++ ? "," : "",
                 list.all[i].name);
     }
-  volume_list_clear (&list);
 }

@@ -293,7 +293,8 @@ size_report (const char *root, const struct size_wanted *wanted, FILE *stream)
 static int
 report_named (struct size_wanted *wanted)
 {
-  json_t *pools = names_pools (wanted->pool), *pool;
+  json_auto_t *pools = names_pools (wanted->pool);
+  json_t *pool;
   int status = TL_DONE;
   size_t i;
 
@@ -307,7 +308,6 @@ report_named (struct size_wanted *wanted)
       fputs (i > 0 ? "\n" : "", stdout);
       status = size_report ("", wanted, stdout) ?: status;
     }
-  json_decref (pools);
   return status;
 }
 

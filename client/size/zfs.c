@@ -1,5 +1,6 @@
 /* What ZFS says of its logs: parameters, counters, and zpool list. */
 #include "size/size.h"
+#include "lib/cleanup.h"
 #include "lib/say.h"
 #include "lib/run.h"
 #include "lib/host.h"
@@ -33,7 +34,7 @@ read_line (const char *root, const char *name, char *text, size_t size)
 static uint64_t
 read_memory (const char *root)
 {
-  FILE *file = tl_limit_open (root, "proc/meminfo");
+  AUTO_FCLOSE FILE *file = tl_limit_open (root, "proc/meminfo");
   char line[128];
   uint64_t total = 0;
 
@@ -42,7 +43,6 @@ read_memory (const char *root)
   while (total == 0 && fgets (line, sizeof line, file))
     if (strncmp (line, "MemTotal:", 9) == 0)
       total = strtoull (line + 9, NULL, 10) << 10;
-  fclose (file);
   return total;
 }
 
@@ -65,7 +65,7 @@ add_counters (const char *directory, const char *file_name,
       {"zil_itx_metaslab_slog_alloc", &zfs->allocated},
       {"zil_itx_metaslab_normal_alloc", &zfs->allocated},
   };
-  FILE *file = tl_limit_open (directory, file_name);
+  AUTO_FCLOSE FILE *file = tl_limit_open (directory, file_name);
   char line[512];
   bool any = false;
 
@@ -83,7 +83,6 @@ add_counters (const char *directory, const char *file_name,
         any = true;
       }
   }
-  fclose (file);
   return any;
 }
 
@@ -93,16 +92,14 @@ add_datasets (const char *root, const char *pool, struct size_zfs *zfs)
 {
   char path[PATH_MAX];
   bool any = false;
-  DIR *directory;
 
   snprintf (path, sizeof path, "%s/" KSTAT "/%s", root, pool);
-  directory = opendir (path);
+  AUTO_CLOSEDIR DIR *directory = opendir (path);
   if (!directory)
     return false;
   for (const struct dirent *entry; (entry = readdir (directory));)
     if (strncmp (entry->d_name, "objset-", 7) == 0)
       any |= add_counters (path, entry->d_name, zfs);
-  closedir (directory);
   return any;
 }
 
@@ -112,16 +109,14 @@ has_other_pools (const char *root, const char *pool)
 {
   char path[PATH_MAX];
   bool found = false;
-  DIR *directory;
 
   snprintf (path, sizeof path, "%s/" KSTAT, root);
-  directory = opendir (path);
+  AUTO_CLOSEDIR DIR *directory = opendir (path);
   if (!directory)
     return false;
   for (const struct dirent *entry; (entry = readdir (directory));)
     found |= entry->d_type == DT_DIR && entry->d_name[0] != '.' &&
              strcmp (entry->d_name, pool) != 0;
-  closedir (directory);
   return found;
 }
 

@@ -95,7 +95,7 @@ is_reconfigured (const struct tl_node_config *config,
 static void
 ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
 {
-  json_t *node = check_arbiter (config);
+  json_auto_t *node = check_arbiter (config);
   struct volume_status is = volume_status_of (node);
   char id[17];
 
@@ -107,7 +107,6 @@ ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
   facts->peer_primary = is.facts.peer_role == TL_PRIMARY;
   facts->reconfigured = is_reconfigured (config, &is);
   facts->seeding = is.arbiter.seeding;
-  json_decref (node);
 }
 
 /* Replace the record that ARBITER has read, which may have another UUID. */
@@ -140,7 +139,8 @@ static int
 renew (const struct tl_node_config *config, struct tl_arbiter *arbiter,
        struct tl_record *state)
 {
-  json_t *request, *answer = NULL;
+  json_auto_t *request = json_pack ("{s:s}", "command", "seed");
+  json_auto_t *answer = NULL;
   struct tl_view unused;
   char error[1024];
   int status;
@@ -151,15 +151,12 @@ renew (const struct tl_node_config *config, struct tl_arbiter *arbiter,
   if (arbiter->known && !tl_uuid_equal (&arbiter->uuid, &state->uuid) &&
       write_view (config, arbiter, &state->uuid, &unused) != TL_DONE)
     return TL_FAILED;
-  request = json_pack ("{s:s}", "command", "seed");
   status = control_ask (config->control, request, LIMIT / 1000, &answer, error,
                         sizeof error);
   if (status == TL_DONE) {
     status = (int)number_in (answer, "status");
     snprintf (error, sizeof error, "%s", command_word (answer, "text"));
-    json_decref (answer);
   }
-  json_decref (request);
   if (status != TL_DONE)
     return complain (TL_FAILED, config->volume, error);
   tl_arbiter_run (arbiter, config->arbiter, config->volume, LIMIT);
@@ -175,14 +172,13 @@ renew (const struct tl_node_config *config, struct tl_arbiter *arbiter,
 static void
 report (const struct tl_node_config *config, bool written, uint64_t view)
 {
-  json_t *node = check_arbiter (config);
+  json_auto_t *node = check_arbiter (config);
   char line[1024];
 
   printf ("The arbiter of %s %s view %llu.\n", config->volume,
           written ? "now has" : "already has", (unsigned long long)view);
   if (check_arbiter_doubt (node, line, sizeof line))
     printf ("But %s.\n", line);
-  json_decref (node);
 }
 
 static int
