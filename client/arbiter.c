@@ -1,12 +1,10 @@
 #include "arbiter.h"
 #include "arbiter/arbiter.h"
 #include "arguments.h"
-#include "names.h"
 #include "query/facts.h"
 #include "query/in_force.h"
 #include "lib/allocate.h"
 #include "lib/host.h"
-#include "lib/options.h"
 #include "lib/run.h"
 #include "lib/say.h"
 #include "query/status.h"
@@ -22,52 +20,8 @@
 #include <unistd.h>
 
 #define HELP "; see twinlog help arbiter"
-#define HAS(option) (1U << (option))
 
-static const char usage[] =
-    "usage: twinlog arbiter COMMAND VOLUME [options]\n"
-    "\n"
-    "Manage the arbiter that the volume's file configures.\n"
-    "\n"
-    "  status VOLUME          show whether it answers, and its record\n"
-    "  seed VOLUME            give a new or damaged arbiter this node's view\n"
-    "  test VOLUME            try races and kills on a scratch record\n"
-    "\n"
-    "Only with arbiter-disks=:\n"
-    "  init VOLUME            prepare the disks; once, on one machine\n"
-    "  add VOLUME DEV         replace a failed disk with DEV\n"
-    "  erase VOLUME DEV       erase the arbiter's header on DEV\n"
-    "\n"
-    "Options:\n"
-    "  --config FILE          instead of /etc/twinlog/VOLUME.conf\n"
-    "  --disks \"DEV DEV DEV\"  instead of arbiter-disks=; not for seed\n"
-    "  --timeout S            seconds to wait for the arbiter; not for seed\n"
-    "  --json                 status of disks: print JSON, for programs\n"
-    "  --dry-run              init: only check the disks\n"
-    "  --force                seed: even if the nodes are not connected;\n"
-    "                         erase: even if the arbiter is lost thereby\n"
-    "  --other COMMAND        test: reaches the peer, such as \"ssh beta\"\n"
-    "  --rounds N             test: races and kills (default: 50)\n"
-    "\n"
-    "Example:\n"
-    "  twinlog arbiter status slog0\n";
-
-enum { CONFIG, DISKS, TIMEOUT, JSON, FORCE, OTHER, ROUNDS, DRY_RUN, N_OPTIONS };
-
-static const char *value[N_OPTIONS];
-static bool given[N_OPTIONS];
-
-static const struct option_spec options[] = {
-    [CONFIG] = {"config", "FILE", &value[CONFIG], .given = &given[CONFIG]},
-    [DISKS] = {"disks", "\"DEV DEV DEV\"", &value[DISKS],
-               .given = &given[DISKS]},
-    [TIMEOUT] = {"timeout", "S", &value[TIMEOUT], .given = &given[TIMEOUT]},
-    [JSON] = {"json", .given = &given[JSON]},
-    [FORCE] = {"force", .given = &given[FORCE]},
-    [OTHER] = {"other", "COMMAND", &value[OTHER], .given = &given[OTHER]},
-    [ROUNDS] = {"rounds", "N", &value[ROUNDS], .given = &given[ROUNDS]},
-    [DRY_RUN] = {"dry-run", .given = &given[DRY_RUN]},
-    [N_OPTIONS] = {0}};
+static const struct arguments *typed; /* the command line */
 
 struct job {
   const char *verb, *volume, *disk;
@@ -80,7 +34,7 @@ struct job {
  * are in the set PASSED, and WORDS.
  */
 static char *
-shell_line (const char *prefix, const char *command, unsigned passed,
+shell_line (const char *prefix, const char *command, option_set passed,
             const char *const *words)
 {
   char *text = NULL;
@@ -88,12 +42,7 @@ shell_line (const char *prefix, const char *command, unsigned passed,
   FILE *line = allocated (open_memstream (&text, &size));
 
   fprintf (line, "%s%s", prefix, command);
-  for (unsigned i = 0; i < N_OPTIONS; i++)
-    if (given[i] && passed & HAS (i)) {
-      fprintf (line, " --%s", options[i].name);
-      if (value[i])
-        say_quoted (line, "=", value[i]);
-    }
+  arguments_quote (typed, passed, line);
   for (; *words; words++)
     say_quoted (line, " ", *words);
   fclose (line);
@@ -102,7 +51,7 @@ shell_line (const char *prefix, const char *command, unsigned passed,
 
 /* Replace this process with such a command.  Returns only after a failure. */
 static int
-become (const char *command, unsigned passed, const char *const *words)
+become (const char *command, option_set passed, const char *const *words)
 {
   char *line = shell_line ("exec ", command, passed, words);
 
@@ -123,7 +72,7 @@ forward (int number)
 
 /* The same in a child.  Signals end only the child, so the caller cleans up. */
 static int
-call (const char *command, unsigned passed, const char *const *words)
+call (const char *command, option_set passed, const char *const *words)
 {
   int status;
 
@@ -162,8 +111,9 @@ pass_on (const struct job *job)
 static int
 erase (const struct job *job)
 {
-  json_t *node =
-      given[FORCE] ? NULL : status_of (job->config->control, job->volume, NULL);
+  json_t *node = typed->given[OPTION_FORCE]
+                     ? NULL
+                     : status_of (job->config->control, job->volume, NULL);
   bool differs =
       node && tl_text_differs (volume_status_of (node).parameters.arbiter_disks,
                                job->config->arbiter_disks);
@@ -185,8 +135,9 @@ show_record (const struct job *job)
   struct run run = {.stderr_apart = true};
   char *line, *said, clean[1024];
 
-  if (given[TIMEOUT] && !tl_typed_option_seconds (&limit, value[TIMEOUT], 1000,
-                                                  3600 * TL_TYPED_SECOND))
+  if (typed->given[OPTION_TIMEOUT] &&
+      !tl_typed_option_seconds (&limit, typed->value[OPTION_TIMEOUT], 1000,
+                                3600 * TL_TYPED_SECOND))
     return command_complain (TL_USAGE,
                              "--timeout: expected 0.001 to 3600 seconds");
   line = shell_line ("exec ", job->config->arbiter, 0,
@@ -239,8 +190,8 @@ run_test (const struct job *job)
   }
   here = shell_line (as_user, job->config->arbiter, HAS (DISKS), WORDS (NULL));
   peer = shell_line ("TWINLOG_NODE=test-b ", here, 0, WORDS (NULL));
-  if (given[OTHER])
-    there = shell_line ("", value[OTHER], 0, WORDS (peer));
+  if (typed->given[OPTION_OTHER])
+    there = shell_line ("", typed->value[OPTION_OTHER], 0, WORDS (peer));
   status = call ("twinlog-arbiter-test", HAS (ROUNDS) | HAS (TIMEOUT),
                  WORDS (here, there));
   free (here);
@@ -253,7 +204,7 @@ run_test (const struct job *job)
 static int
 test (const struct job *job)
 {
-  const char *disks = value[DISKS] ?: job->config->arbiter_disks;
+  const char *disks = typed->value[OPTION_DISKS] ?: job->config->arbiter_disks;
   const char *command = job->config->arbiter;
   char *copy, *rest;
   int status;
@@ -274,20 +225,11 @@ test (const struct job *job)
   return status;
 }
 
-#define USUAL (HAS (CONFIG) | HAS (DISKS) | HAS (TIMEOUT))
-
-static const struct subcommand {
+static const struct action {
   const char *name;
   int (*run) (const struct job *job); /* NULL: seed, which reads the file */
-  unsigned options;
-  bool takes_disk;
-} subcommands[] = {{"status", show, USUAL | HAS (JSON), false},
-                   {"seed", NULL, HAS (CONFIG) | HAS (FORCE), false},
-                   {"test", test, USUAL | HAS (OTHER) | HAS (ROUNDS), false},
-                   {"init", pass_on, USUAL | HAS (DRY_RUN), false},
-                   {"add", pass_on, USUAL, true},
-                   {"erase", erase, USUAL | HAS (FORCE), true},
-                   {0}};
+} actions[] = {{"status", show},  {"seed", NULL},   {"test", test},
+               {"init", pass_on}, {"add", pass_on}, {"erase", erase}};
 
 /* The helpers are beside this program, which need not be in PATH.  FIRST hides
  * those of another release, but must not change what arbiter= means.
@@ -307,13 +249,14 @@ extend_path (bool first)
 }
 
 static int
-run_configured (const struct subcommand *subcommand, struct job job)
+run_configured (const struct action *action, struct job job)
 {
   static struct tl_parameters parameters;
   struct tl_node_config config;
   char error[1024], control[PATH_MAX];
 
-  if (!volume_read (&parameters, volume_file (value[CONFIG], job.volume),
+  if (!volume_read (&parameters,
+                    volume_file (typed->value[OPTION_CONFIG], job.volume),
                     job.volume, geteuid () == 0, error, sizeof error))
     return command_complain (ARBITER_UNKNOWN, "%s", error);
   config = parameters.config;
@@ -323,13 +266,14 @@ run_configured (const struct subcommand *subcommand, struct job job)
         "%s has no arbiter; add arbiter-disks= or arbiter=", config.file);
   job.config = &config;
   job.on_disks = config.arbiter_disks != NULL;
-  if (!job.on_disks && (subcommand->run == pass_on || subcommand->takes_disk ||
-                        given[DISKS] || given[JSON]))
+  if (!job.on_disks &&
+      (action->run == pass_on || job.disk || typed->given[OPTION_DISKS] ||
+       typed->given[OPTION_JSON]))
     return command_complain (
         TL_USAGE, "%s is only for arbiter-disks=, and %s has arbiter=" HELP,
-        given[DISKS]  ? "--disks"
-        : given[JSON] ? "--json"
-                      : job.verb,
+        typed->given[OPTION_DISKS]  ? "--disks"
+        : typed->given[OPTION_JSON] ? "--json"
+                                    : job.verb,
         config.file);
   volume_socket_of (&parameters.config, control);
   config.control = control;
@@ -339,48 +283,30 @@ run_configured (const struct subcommand *subcommand, struct job job)
   if (job.on_disks)
     extend_path (true);
   setenv ("TWINLOG_NODE", config.node, 1);
-  return subcommand->run (&job);
+  return action->run (&job);
 }
 
 int
 command_arbiter (const struct arguments *arguments)
 {
-  struct option_reader reader = {.program = "twinlog arbiter",
-                                 .usage = usage,
-                                 .options = options,
-                                 .rest = arguments->rest};
-  const char *words[3] = {"", "", NULL};
-  unsigned n = option_read_all (&reader, words, 3);
-  const struct subcommand *s = subcommands;
-  char error[NAMES_ERROR];
+  const struct action *action = actions;
+  struct job job = {.verb = arguments->subcommand,
+                    .volume = arguments->volume,
+                    .disk = arguments->setting};
+  char error[1024];
 
-  while (s->name && strcmp (s->name, words[0]) != 0)
-    s++;
-  if (!s->name)
-    return command_complain (
-        TL_USAGE,
-        "expected status, seed, test, init, add or erase, then a volume" HELP);
-  if (n == 1 && !s->takes_disk) {
-    words[n++] = names_only_volume (error);
-    if (!words[1] || s->run != show || given[CONFIG])
-      return command_complain (TL_USAGE, "%s", error);
-  }
-  if (n > 1 && !given[CONFIG] &&
-      !(words[1] = names_resolve (words[1], error, sizeof error)))
+  typed = arguments;
+  while (strcmp (action->name, job.verb) != 0)
+    action++;
+  if (!job.volume)
+    job.volume = arguments_only_volume (arguments, action->run == show, error,
+                                        sizeof error);
+  if (!job.volume)
     return command_complain (TL_USAGE, "%s", error);
-  if (n != 2U + s->takes_disk || !tl_name_valid (words[1]))
-    return command_complain (TL_USAGE, "expected: twinlog arbiter %s VOLUME%s",
-                             s->name, s->takes_disk ? " DEV" : "");
-  if (arguments->given[OPTION_CONTROL])
-    return command_complain (TL_USAGE, "arbiter takes no --control" HELP);
-  for (unsigned i = 0; i < N_OPTIONS; i++)
-    if (given[i] && !(s->options & HAS (i)))
-      return command_complain (TL_USAGE, "arbiter %s takes no --%s" HELP,
-                               s->name, options[i].name);
   signal (SIGCHLD, SIG_DFL); /* else a helper's exit status is lost */
   extend_path (false);
-  if (!s->run)
-    return become ("twinlog-arbiter-seed", s->options, WORDS (words[1]));
-  return run_configured (
-      s, (struct job){.verb = s->name, .volume = words[1], .disk = words[2]});
+  if (!action->run)
+    return become ("twinlog-arbiter-seed", HAS (CONFIG) | HAS (FORCE),
+                   WORDS (job.volume));
+  return run_configured (action, job);
 }

@@ -3,54 +3,42 @@
 #include "query/status.h"
 
 #include "lib/exit.h"
+#include "lib/say.h"
 
 const struct option_form option_table[OPTIONS] = {
-    [OPTION_CONTROL] = {.name = "control",
-                        .argument = "PATH",
-                        .general =
-                            "control socket (default: that of VOLUME's node)"},
-    [OPTION_HELP] = {.name = "help", .general = "show this help"},
-    [OPTION_VERSION] = {.name = "version", .general = "print the version"},
-    [OPTION_JSON] = {.name = "json"},
-    [OPTION_ALL] = {.name = "all"},
-    [OPTION_WATCH] = {.name = "watch"},
-    [OPTION_VERBOSE] = {.name = "verbose"},
-    [OPTION_HISTORY] = {.name = "history"},
-    [OPTION_ALONE] = {.name = "alone", .flag = true},
-    [OPTION_RESTORED] = {.name = "restored", .flag = true},
-    [OPTION_FENCED] = {.name = "fenced", .flag = true},
-    [OPTION_FORCE] = {.name = "force", .flag = true},
-    [OPTION_DISCONNECT] = {.name = "disconnect", .flag = true},
-    [OPTION_FOR] = {.name = "for", .argument = "STATE"},
-    [OPTION_TIMEOUT] = {.name = "timeout", .argument = "S"},
-    [OPTION_DEVICE] = {.name = "device", .argument = "DEVICE"},
-    [OPTION_DRIVER] = {.name = "driver", .argument = "DRIVER"},
-    [OPTION_SOCKET] = {.name = "socket", .argument = "PATH"},
-    [OPTION_RECONNECT] = {.name = "reconnect", .argument = "S"},
-    [OPTION_FOREGROUND] = {.name = "foreground"},
-    [OPTION_OVERWRITE] = {.name = "overwrite"},
-    [OPTION_POOL] = {.name = "pool", .argument = "POOL"},
-    [OPTION_URI] = {.name = "uri", .argument = "URI"},
-    [OPTION_SIZE] = {.name = "size", .argument = "LIST"},
-    [OPTION_DEPTH] = {.name = "depth", .argument = "LIST"},
-    [OPTION_CONNECTIONS] = {.name = "connections", .argument = "LIST"},
-    [OPTION_SECONDS] = {.name = "seconds", .argument = "S"},
-    [OPTION_CONTENT] = {.name = "content", .argument = "FILE"},
-    [OPTION_LINK] = {.name = "link", .argument = "RTT,RATE"},
-    [OPTION_PLOT] = {.name = "plot", .argument = "FILE.svg"},
-    [OPTION_PING] = {.name = "ping", .argument = "ADDRESS:PORT"},
-    [OPTION_ANSWER] = {.name = "answer", .argument = "ADDRESS:PORT"},
-    [OPTION_OUTPUT] = {.name = "output", .argument = "FILE"},
-    [OPTION_PROVE_FENCE] = {.name = "prove-fence"},
-    [OPTION_PARAMETERS] = {.name = "parameters"},
-    [OPTION_QUIET] = {.name = "quiet"},
-    [OPTION_SERVICES] = {.name = "services"},
+#define OPTION(symbol, ...) {.name = __VA_ARGS__},
+#include "option_table.h"
 };
 
 const char *
 option_name (enum option option)
 {
   return option_table[option].name;
+}
+
+void
+arguments_quote (const struct arguments *arguments, option_set passed,
+                 FILE *line)
+{
+  for (unsigned i = 0; i < OPTIONS; i++)
+    if (arguments->given[i] && passed & OPTION_BIT (i) && i != OPTION_POOL) {
+      fprintf (line, " --%s", option_name (i));
+      if (arguments->value[i])
+        say_quoted (line, "=", arguments->value[i]);
+    }
+  for (unsigned i = 0; i < arguments->n_pools && passed & HAS (POOL); i++)
+    say_quoted (line, " --pool=", arguments->pools[i]);
+}
+
+const char *
+arguments_only_volume (const struct arguments *arguments, bool may_omit,
+                       char *error, size_t error_size)
+{
+  char volumes[NAMES_ERROR];
+  const char *only = names_only_volume (volumes);
+
+  snprintf (error, error_size, "%s", volumes);
+  return may_omit && !arguments->given[OPTION_CONFIG] ? only : NULL;
 }
 
 int

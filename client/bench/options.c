@@ -6,7 +6,6 @@
 #include "config/address.h"
 
 #include <ctype.h>
-#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +16,7 @@
 #define SECONDS_DEFAULT 800000         /* microseconds */
 #define SECONDS_POOL 5000000           /* zfs_txg_timeout */
 #define POOL_MAX 200 /* leaves room for the temporary dataset */
-#define SECONDS_MIN 50000
-#define ITEM 64 /* bytes of one value of a list */
+#define ITEM 64      /* bytes of one value of a list */
 
 /* Copy TEXT up to its first comma, or its end.  Returns that place, or NULL if
  * the item is too long.
@@ -73,9 +71,8 @@ static int
 bad (char *error, size_t error_size, enum option option, const char *value,
      const char *expected)
 {
-  snprintf (error, error_size, "--%s %.60s: expected %s", option_name (option),
-            value, expected);
-  return -1;
+  return command_explain (-1, error, error_size, "--%s %.60s: expected %s",
+                          option_name (option), value, expected);
 }
 
 static int
@@ -101,13 +98,8 @@ check_together (const struct arguments *arguments, char *error,
   bool node = arguments->volume || given[OPTION_CONTROL];
   const char *text = NULL;
 
-  if (given[OPTION_ANSWER] &&
-      (node || given[OPTION_SIZE] || given[OPTION_DEPTH] ||
-       given[OPTION_CONNECTIONS] || given[OPTION_SECONDS] ||
-       given[OPTION_CONTENT] || given[OPTION_LINK] || given[OPTION_PLOT] ||
-       given[OPTION_JSON] || given[OPTION_PING] || given[OPTION_URI] ||
-       given[OPTION_SOCKET] || given[OPTION_OVERWRITE]))
-    text = "--answer goes with no other option";
+  if (given[OPTION_ANSWER] && node)
+    text = "--answer takes no volume";
   else if (given[OPTION_URI] && (node || given[OPTION_SOCKET]))
     text = "one target: --uri, or a volume and its --socket";
   else if (given[OPTION_OVERWRITE] && !node && !given[OPTION_URI] &&
@@ -118,10 +110,7 @@ check_together (const struct arguments *arguments, char *error,
   else if (given[OPTION_LINK] && !given[OPTION_PING] &&
            (node || given[OPTION_URI] || given[OPTION_SOCKET]))
     text = "--link needs --ping here: the present link must be measured first";
-  if (!text)
-    return 0;
-  snprintf (error, error_size, "%s", text);
-  return -1;
+  return text ? command_explain (-1, error, error_size, "%s", text) : 0;
 }
 
 static bool
@@ -137,18 +126,11 @@ static int
 check_pool (const struct arguments *arguments,
             const struct bench_options *options, char *error, size_t error_size)
 {
-  static const enum option others[] = {
-      OPTION_CONTROL,     OPTION_OVERWRITE, OPTION_URI,  OPTION_SOCKET,
-      OPTION_CONNECTIONS, OPTION_CONTENT,   OPTION_PLOT, OPTION_ANSWER};
   const bool *given = arguments->given;
 
   if (!is_dataset (arguments->value[OPTION_POOL]))
     return bad (error, error_size, OPTION_POOL, arguments->value[OPTION_POOL],
                 "a pool or file system, such as tank or tank/home");
-  for (unsigned i = 0; i < countof (others); i++)
-    if (given[others[i]])
-      return command_explain (-1, error, error_size, "--pool takes no --%s",
-                              option_name (others[i]));
   if (arguments->volume)
     return command_explain (-1, error, error_size,
                             "one target: --pool, or a volume");
@@ -212,12 +194,7 @@ bench_options_parse (const struct arguments *arguments,
                    &options->connections))
     return bad (error, error_size, OPTION_CONNECTIONS,
                 value[OPTION_CONNECTIONS], "numbers from 1 to 64, such as 1,4");
-  if (value[OPTION_SECONDS] &&
-      !tl_typed_option_seconds (&time, value[OPTION_SECONDS], SECONDS_MIN,
-                                BENCH_SECONDS_MAX * TL_TYPED_SECOND))
-    return bad (error, error_size, OPTION_SECONDS, value[OPTION_SECONDS],
-                "seconds from 0.05 to 3600, such as 2 or 500ms");
-  options->duration = (int64_t)time * 1000;
+  options->duration = (int64_t)(arguments->time[OPTION_SECONDS] ?: time) * 1000;
   if (value[OPTION_LINK] && parse_link (value[OPTION_LINK], options) == -1)
     return bad (error, error_size, OPTION_LINK, value[OPTION_LINK],
                 "microseconds,Gbit/s such as 12,25");

@@ -11,7 +11,6 @@ struct arguments;
 #define BENCH_SIZE_MAX (16u << 20) /* bytes of a write */
 #define BENCH_DEPTH_MAX 256
 #define BENCH_CONNECTIONS_MAX 64
-#define BENCH_SECONDS_MAX 3600
 
 struct bench_list {
   unsigned n;

@@ -11,89 +11,49 @@
 #include "query/volume.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <unistd.h>
 
-#define TIMEOUT_MAX 1000000 /* seconds */
+#define REFUSE(...) command_explain (-1, error, error_size, __VA_ARGS__)
+#define SEE_HELP "; see twinlog %s --help"
+
+/* ---- Operands ---- */
 
 static int
-check_timeout (struct arguments *arguments, char *error, size_t error_size)
-{
-  const char *text = arguments->value[OPTION_TIMEOUT];
-  uint64_t time = 0;
-
-  if (text &&
-      !tl_typed_option_seconds (&time, text, 0, TIMEOUT_MAX * TL_TYPED_SECOND))
-    return command_explain (-1, error, error_size,
-                            "--timeout %s: expected seconds from 0 to %d, such "
-                            "as 30, 0.5 or 500ms",
-                            text, TIMEOUT_MAX);
-  arguments->timeout = (unsigned)(time / 1000);
-  return 0;
-}
-
-static int
-parse_command (struct arguments *arguments, const char *word, char *error,
-               size_t error_size)
+take_command (struct arguments *arguments, const char *word, char *error,
+              size_t error_size)
 {
   const struct command *c = lookup_command (word);
 
   if (!c && lookup_similar (word))
-    return command_explain (-1, error, error_size,
-                            "unknown command \"%s\"; did you mean %s?", word,
-                            lookup_similar (word)->name);
+    return REFUSE ("unknown command \"%s\"; did you mean %s?", word,
+                   lookup_similar (word)->name);
   if (!c)
-    return command_explain (-1, error, error_size,
-                            "unknown command \"%s\"; see twinlog --help", word);
+    return REFUSE ("unknown command \"%s\"; see twinlog --help", word);
   if (c->takes == TAKES_COMMAND && !arguments->given[OPTION_HELP])
     arguments->given[OPTION_HELP] = true;
   else {
     arguments->command = c;
     arguments->name = c->name;
+    memcpy (arguments->early, arguments->given, sizeof arguments->early);
   }
   return 0;
 }
 
 static int
-parse_word (struct arguments *arguments, const char *word, char *error,
-            size_t error_size)
+take_operand (struct arguments *arguments, const char *word, char *error,
+              size_t error_size)
 {
-  enum command_operands takes;
-
   if (!arguments->command)
-    return parse_command (arguments, word, error, error_size);
-  takes = arguments->command->takes;
-  /* The last word is the setting. */
-  if (takes == TAKES_SETTING || takes == TAKES_DURATION) {
-    const char *before = arguments->setting;
-
-    arguments->setting = word;
-    if (!before)
-      return 0;
-    word = before;
-  }
-  if (arguments->volume)
-    return command_explain (-1, error, error_size,
-                            "one volume, not two: \"%s\" and \"%s\"",
-                            arguments->volume, word);
-  if (takes == TAKES_WORDS || takes == TAKES_VOLUMES) {
-    if (arguments->n_words == WORDS_MAX)
-      return command_explain (-1, error, error_size, "too many parameters");
+    return take_command (arguments, word, error, error_size);
+  if (arguments->command->subcommands && !arguments->subcommand)
+    arguments->subcommand = word;
+  else if (arguments->n_words < WORDS_MAX)
     arguments->words[arguments->n_words++] = word;
-    return 0;
-  }
-  arguments->volume = word;
+  else
+    return REFUSE ("too many parameters");
   return 0;
-}
-
-/* NULL: it is not one of COMMAND's own options. */
-static const struct command_option *
-find_option (const struct command *command, enum option option)
-{
-  for (const struct command_option *o = command->options; o->help; o++)
-    if (o->option == option)
-      return o;
-  return NULL;
 }
 
 /* Of a volume, or of one of this machine's pools. */
@@ -106,133 +66,194 @@ is_name (const char *word)
          names_resolve (word, error, sizeof error) != word;
 }
 
-/* A volume's name may begin with a digit too. */
 static bool
-means_duration (const struct arguments *arguments, const char *word)
+is_switch (const char *word)
 {
-  if (arguments->volume || !is_name (word))
-    return true;
-  return isdigit ((unsigned char)word[0]) &&
-         access (volume_file (NULL, word), F_OK) != 0;
+  return strcmp (word, "on") == 0 || strcmp (word, "off") == 0;
 }
 
-/* A single word other than on and off is the volume.  False: it is wrong. */
+/* Is the only operand the setting?  A volume's name may begin with a digit. */
 static bool
-settle_setting (struct arguments *arguments)
+means_setting (enum command_operands takes, const char *word)
 {
-  const char *word = arguments->setting;
-
-  if (!word || strcmp (word, "on") == 0 || strcmp (word, "off") == 0 ||
-      (arguments->command->takes == TAKES_DURATION &&
-       means_duration (arguments, word)))
-    return true;
-  if (arguments->volume)
+  if (takes != TAKES_SETTING && takes != TAKES_DURATION)
     return false;
-  arguments->volume = word;
-  arguments->setting = NULL;
-  return is_name (word);
+  return is_switch (word) || !is_name (word) ||
+         (takes == TAKES_DURATION && isdigit ((unsigned char)word[0]) &&
+          access (volume_file (NULL, word), F_OK) != 0);
 }
 
 /* Replace a pool's name in *WORD by that of its volume.  The volume of
- * --control may be in no list, so its name is taken as it is.
+ * --control, --config or --notify may be in no list, so its name is taken as it
+ * is.
  */
 static int
 settle_volume (const struct arguments *arguments, const char **word,
                char *error, size_t error_size)
 {
+  const bool *given = arguments->given;
   const char *typed = *word;
 
-  if (!arguments->given[OPTION_CONTROL])
+  if (!given[OPTION_CONTROL] && !given[OPTION_CONFIG] && !given[OPTION_NOTIFY])
     *word = names_resolve (typed, error, error_size);
   if (!*word)
     return -1;
   if (*word != typed && arguments->command->overwrites)
-    return command_explain (
-        -1, error, error_size,
-        "%s is a pool, and this would overwrite its log; see twinlog %s --help",
-        typed, arguments->name);
+    return REFUSE ("%s is a pool, and this would overwrite its log" SEE_HELP,
+                   typed, arguments->name);
   if (!tl_name_valid (*word))
-    return command_explain (-1, error, error_size,
-                            "\"%s\" is not the name of a volume", typed);
+    return REFUSE ("\"%s\" is not the name of a volume", typed);
   return 0;
 }
 
 static int
-settle_volumes (struct arguments *arguments, char *error, size_t error_size)
+settle_operands (struct arguments *arguments, char *error, size_t error_size)
 {
-  if (arguments->volume)
-    return settle_volume (arguments, &arguments->volume, error, error_size);
-  for (unsigned i = 0; i < arguments->n_words; i++)
-    if (arguments->command->takes == TAKES_VOLUMES &&
-        settle_volume (arguments, &arguments->words[i], error, error_size) ==
-            -1)
-      return -1;
-  return 0;
-}
-
-/* Do command and options go together? */
-static int
-check (struct arguments *arguments, char *error, size_t error_size)
-{
-  const struct command *command = arguments->command;
+  enum command_operands takes = arguments->command->takes;
+  const char **words = arguments->words;
+  unsigned n = arguments->n_words;
   char synopsis[HELP_SYNOPSIS];
 
-  if (arguments->given[OPTION_HELP] || arguments->given[OPTION_VERSION])
+  for (unsigned i = 0; i < n && takes == TAKES_VOLUMES; i++)
+    if (settle_volume (arguments, &words[i], error, error_size) == -1)
+      return -1;
+  if (n == 0 || takes == TAKES_VOLUMES || takes == TAKES_WORDS)
     return 0;
-  if (!command)
-    return command_explain (-1, error, error_size,
-                            "a command is missing; see twinlog --help");
-  if ((command->takes == TAKES_WORDS || command->no_control) &&
-      arguments->given[OPTION_CONTROL])
-    return command_explain (-1, error, error_size,
-                            "expected: twinlog %s %s, without --control",
-                            command->name, help_synopsis (command, synopsis));
-  for (unsigned i = 0; i < OPTIONS; i++) {
-    const struct command_option *own = find_option (command, i);
-
-    if (arguments->given[i] && !option_table[i].general && !own)
-      return command_explain (
-          -1, error, error_size, "%s takes no --%s; see twinlog %s --help",
-          command->name, option_table[i].name, command->name);
-    if (!arguments->given[i] && own && own->required)
-      return command_explain (-1, error, error_size,
-                              "%s needs --%s: twinlog %s %s", command->name,
-                              option_table[i].name, command->name,
-                              help_synopsis (command, synopsis));
-  }
-  if (!settle_setting (arguments))
-    return command_explain (-1, error, error_size, "expected: twinlog %s %s",
-                            command->name, help_synopsis (command, synopsis));
-  if (arguments->given[OPTION_FORCE] && !arguments->volume)
-    return command_explain (
-        -1, error, error_size,
-        "--force demands that the volume is named: twinlog %s VOLUME "
-        "--force",
-        command->name);
-  if (arguments->given[OPTION_HISTORY] &&
-      (!arguments->given[OPTION_JSON] || arguments->given[OPTION_WATCH]))
-    return command_explain (-1, error, error_size,
-                            "--history needs --json, without --watch");
-  if (check_timeout (arguments, error, error_size) == -1 ||
-      settle_volumes (arguments, error, error_size) == -1)
-    return -1;
-  return command->check ? command->check (arguments, error, error_size) : 0;
+  if (n == 1 ? means_setting (takes, words[0]) : takes != TAKES_VOLUME)
+    arguments->setting = words[--n];
+  if (n > 1)
+    return REFUSE ("one volume, not two: \"%s\" and \"%s\"", words[0],
+                   words[1]);
+  if (takes == TAKES_SETTING && arguments->setting &&
+      !is_switch (arguments->setting))
+    return REFUSE ("expected: twinlog %s %s", arguments->name,
+                   help_synopsis (arguments->command, synopsis));
+  arguments->volume = n ? words[0] : NULL;
+  return n ? settle_volume (arguments, &arguments->volume, error, error_size)
+           : 0;
 }
 
-/* Leave the words after its name to the command. */
 static int
-leave_rest (struct arguments *arguments, char **rest, char *error,
-            size_t error_size)
+check_subcommand (const struct arguments *arguments, char *error,
+                  size_t error_size)
 {
-  static char help[] = "--help", *only_help[] = {help, NULL};
+  const struct subcommand *s = arguments->command->subcommands;
+  char names[128] = "";
+
+  for (; s->name && strcmp (s->name, arguments->subcommand ?: "") != 0; s++)
+    snprintf (names + strlen (names), sizeof names - strlen (names), "%s%s",
+              !names[0]   ? ""
+              : s[1].name ? ", "
+                          : " or ",
+              s->name);
+  if (!s->name)
+    return REFUSE ("expected %s, then a volume" SEE_HELP, names,
+                   arguments->name);
+  if (s->second ? arguments->n_words != 2 : arguments->n_words > 1)
+    return REFUSE ("expected: twinlog %s %s VOLUME%s%s", arguments->name,
+                   s->name, s->second ? " " : "", s->second ?: "");
+  for (unsigned i = 0; i < OPTIONS; i++)
+    if (arguments->given[i] && s->refuses & OPTION_BIT (i))
+      return REFUSE ("%s %s takes no --%s" SEE_HELP, arguments->name, s->name,
+                     option_name (i), arguments->name);
+  return 0;
+}
+
+/* ---- Options ---- */
+
+/* Check an option that is given, and store its time. */
+static int
+settle_option (struct arguments *arguments, const struct command_option *o,
+               char *error, size_t error_size)
+{
+  const char *name = option_name (o->option);
+  const char *value = arguments->value[o->option];
+
+  for (unsigned i = 0; i < OPTIONS; i++) {
+    if (o->needs & OPTION_BIT (i) && !arguments->given[i])
+      return REFUSE ("--%s needs --%s", name, option_name (i));
+    if (o->excludes & OPTION_BIT (i) && arguments->given[i])
+      return REFUSE ("--%s and --%s exclude each other", name, option_name (i));
+  }
+  if (o->most > 0 &&
+      !tl_typed_option_seconds (&arguments->time[o->option], value,
+                                (uint64_t)(o->least * TL_TYPED_SECOND),
+                                (uint64_t)(o->most * TL_TYPED_SECOND)))
+    return REFUSE ("--%s %s: expected seconds from %g to %.0f, such as 30%s",
+                   name, value, o->least, o->most,
+                   o->least < 1 ? ", 0.5 or 500ms" : " or 2m");
+  return 0;
+}
+
+static int
+settle_options (struct arguments *arguments, char *error, size_t error_size)
+{
+  const struct command *command = arguments->command;
+  option_set known = command->no_control ? 0 : HAS (CONTROL);
+  const char *name = command->name;
+  char synopsis[HELP_SYNOPSIS];
+
+  for (const struct command_option *o = command->options; o->help; o++)
+    known |= OPTION_BIT (o->option);
+  for (unsigned i = 0; i < OPTIONS; i++)
+    if (arguments->given[i] && !(known & OPTION_BIT (i)))
+      return REFUSE ("%s takes no --%s" SEE_HELP, name, option_name (i), name);
+  for (const struct command_option *o = command->options; o->help; o++) {
+    if (!arguments->given[o->option] && o->required)
+      return REFUSE ("%s needs --%s: twinlog %s %s", name,
+                     option_name (o->option), name,
+                     help_synopsis (command, synopsis));
+    if (arguments->given[o->option] &&
+        settle_option (arguments, o, error, error_size) == -1)
+      return -1;
+  }
+  arguments->timeout = (unsigned)(arguments->time[OPTION_TIMEOUT] / 1000);
+  return 0;
+}
+
+/* ---- The line ---- */
+
+static int
+read_words (struct arguments *arguments, char *error, size_t error_size)
+{
+  struct option_spec specs[OPTIONS + 1] = {0};
+  struct option_reader reader = {
+      .program = "twinlog", .options = specs, .rest = arguments->line};
+  enum option_token token;
+  char twice[512] = "";
 
   for (unsigned i = 0; i < OPTIONS; i++)
-    if (arguments->given[i] && !option_table[i].general)
-      return command_explain (
-          -1, error, error_size, "put --%s after \"%s\"; see twinlog %s --help",
-          option_name (i), arguments->name, arguments->name);
-  arguments->rest = arguments->given[OPTION_HELP] ? only_help : rest;
-  arguments->given[OPTION_HELP] = false;
+    specs[i] =
+        (struct option_spec){.name = option_table[i].name,
+                             .argument = option_table[i].argument,
+                             .given = &arguments->given[i],
+                             .may_be_empty = option_table[i].may_be_empty};
+  while ((token = option_next (&reader)) != TOKEN_END) {
+    if (token == TOKEN_ERROR)
+      return REFUSE ("%s", reader.error);
+    if (token == TOKEN_OPERAND &&
+        take_operand (arguments, reader.text, error, error_size) == -1)
+      return -1;
+    if (token == TOKEN_OPTION && reader.text) {
+      const char *before = arguments->value[reader.index];
+
+      if (before && strcmp (before, reader.text) != 0 && !twice[0])
+        snprintf (twice, sizeof twice, "--%s is given twice: %s and %s",
+                  option_name (reader.index), before, reader.text);
+      arguments->value[reader.index] = reader.text;
+    }
+    if (token == TOKEN_OPTION && reader.index == OPTION_POOL) {
+      if (arguments->n_pools == countof (arguments->pools))
+        return REFUSE ("--pool is given more than %u times",
+                       arguments->n_pools);
+      arguments->pools[arguments->n_pools++] = reader.text;
+    }
+    arguments->given[OPTION_HELP] |= token == TOKEN_HELP;
+    arguments->given[OPTION_VERSION] |= token == TOKEN_VERSION;
+  }
+  /* Only now is the command known. */
+  if (twice[0] && !(arguments->command && arguments->command->repeats))
+    return REFUSE ("%s", twice);
   return 0;
 }
 
@@ -240,29 +261,20 @@ int
 arguments_parse (struct arguments *arguments, int argc, char **argv,
                  char *error, size_t error_size)
 {
-  struct option_spec specs[OPTIONS + 1] = {0};
-  struct option_reader reader = {
-      .program = "twinlog", .options = specs, .rest = argv + (argc > 0)};
-  enum option_token token;
+  const struct command *command;
 
-  *arguments = (struct arguments){0};
-  lookup_reorder (reader.rest);
-  for (unsigned i = 0; i < OPTIONS; i++)
-    specs[i] = (struct option_spec){.name = option_table[i].name,
-                                    .argument = option_table[i].argument,
-                                    .value = &arguments->value[i],
-                                    .given = &arguments->given[i],
-                                    .once = true};
-  while ((token = option_next (&reader)) != TOKEN_END) {
-    if (token == TOKEN_ERROR)
-      return command_explain (-1, error, error_size, "%s", reader.error);
-    if (token == TOKEN_OPERAND &&
-        parse_word (arguments, reader.text, error, error_size) == -1)
-      return -1;
-    if (arguments->command && arguments->command->takes == TAKES_REST)
-      return leave_rest (arguments, reader.rest, error, error_size);
-    arguments->given[OPTION_HELP] |= token == TOKEN_HELP;
-    arguments->given[OPTION_VERSION] |= token == TOKEN_VERSION;
-  }
-  return check (arguments, error, error_size);
+  *arguments = (struct arguments){.line = argv + (argc > 0)};
+  if (read_words (arguments, error, error_size) == -1)
+    return -1;
+  if (arguments->given[OPTION_HELP] || arguments->given[OPTION_VERSION])
+    return 0;
+  command = arguments->command;
+  if (!command)
+    return REFUSE ("a command is missing; see twinlog --help");
+  if (settle_options (arguments, error, error_size) == -1 ||
+      (command->subcommands &&
+       check_subcommand (arguments, error, error_size) == -1) ||
+      settle_operands (arguments, error, error_size) == -1)
+    return -1;
+  return command->check ? command->check (arguments, error, error_size) : 0;
 }

@@ -11,17 +11,18 @@ struct command_option {
   enum option option;
   const char *help; /* NULL: the end of the list */
   bool required;
+  option_set needs, excludes;
+  double least, most; /* unless MOST is 0, the value is a time in seconds */
 };
 
 #define COMMAND_OPTIONS 16 /* of one command, with the end of the list */
+#define TIMEOUT_MAX 1e6
 
-enum command_group {
-  GROUP_DAILY, /* all that a pair of twinlog setup usually needs */
-  GROUP_INSPECTION,
-  GROUP_SETUP,
-  GROUP_RECOVERY,
-  GROUP_MANUAL,
-  GROUP_UNLISTED,
+struct subcommand {
+  const char *name; /* NULL: the end of the list */
+  const char *help;
+  option_set refuses; /* of the command's options */
+  const char *second; /* the operand after the volume, or NULL */
 };
 
 enum command_operands {
@@ -29,20 +30,22 @@ enum command_operands {
   TAKES_VOLUMES,
   TAKES_SETTING,  /* a volume, and then on or off */
   TAKES_DURATION, /* ... or a time, which the command checks */
-  TAKES_WORDS,    /* any words, and no --control */
+  TAKES_TWO,      /* a volume, and then a word that the command checks */
+  TAKES_WORDS,    /* any words */
   TAKES_COMMAND,  /* the name of another command */
-  TAKES_REST,     /* it parses its own words and options, and prints its help */
 };
 
 struct command {
-  const char *name;
-  enum command_group group;
+  const char *name; /* NULL: the end of the list */
   enum command_operands takes;
-  bool no_control;      /* it covers the whole machine */
+  bool no_control;      /* it does not take --control */
   bool overwrites;      /* the volume, so a pool's name does not select it */
-  const char *operands; /* for the help; in brackets if all are optional */
+  bool repeats;         /* options; the last value wins, but --pool adds up */
+  const char *operands; /* for the help; NULL: "[VOLUME]" */
   const char *help;     /* one line */
-  const char *example;  /* the words after the name */
+  const char *details;  /* a paragraph, or NULL */
+  const char *example;  /* the words after the name; NULL: "slog0" */
+  const struct subcommand *subcommands; /* NULL: it has none */
   /* Unless NULL, checks the options' values.  0, or -1 with ERROR. */
   int (*check) (const struct arguments *arguments, char *error,
                 size_t error_size);
@@ -51,8 +54,40 @@ struct command {
   struct command_option options[COMMAND_OPTIONS];
 };
 
-/* It ends with an entry that has no name. */
-extern const struct command command_table[];
+struct command_group {
+  const char *title; /* NULL: the end of the list */
+  const struct command *commands;
+};
+
+extern const struct command_group command_groups[];
+extern const struct command daily_commands[]; /* the first group */
+
+#define FOR_EACH_COMMAND(c)                                                    \
+  for (const struct command_group *c##_group = command_groups;                 \
+       c##_group->title; c##_group++)                                          \
+    for (const struct command *c = c##_group->commands; c->name; c++)
+
+#define JSON_OPTION {OPTION_JSON, .help = "print JSON, for programs"}
+#define CONFIG_OPTION                                                          \
+  {OPTION_CONFIG, .help = "read FILE instead of /etc/twinlog/VOLUME.conf"}
+#define SEARCH_OPTION                                                          \
+  {OPTION_SEARCH, .help = "where the disks are (default: /dev/disk/by-id)"}
+#define SOCKET_OPTION                                                          \
+  {OPTION_SOCKET,                                                              \
+   .help = "the NBD socket (default: the node's built-in NBD server)"}
+#define DEVICE_OPTION                                                          \
+  {OPTION_DEVICE,                                                              \
+   .help = "/dev/nbdN or /dev/ublkbN (default: the first free device)"}
+
+/* "IMPORTS AND EXPORTS" in twinlog(1). */
+#define IMPORT_OPTIONS                                                         \
+  {OPTION_DRY_RUN, .help = "print the steps, and change nothing"},             \
+      CONFIG_OPTION, SEARCH_OPTION,                                            \
+      {OPTION_SHARE,                                                           \
+       .help = "shares the pools (default: " ZFS_SHARE "); \"\" for nothing"}, \
+      {OPTION_TIMEOUT, .least = 1, .most = 999999,                             \
+       .help = "how long a ZFS command may be idle (default: 30)"}
+#define REPEATABLE "  Completed steps are skipped, so you can run it again."
 
 /* command_line.c.  0, or -1 with one line in ERROR.  The strings stay those of
  * ARGV, except that a pool is replaced by its volume.  OPTION_HELP or

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define WIDTH 79
-#define HELP_COLUMN 25 /* of the text beside an option */
+#define HELP_COLUMN 28 /* of the text beside an option */
 #define FORM 64        /* bytes of "--option ARGUMENT" */
 
 static const char *
@@ -22,12 +22,11 @@ help_synopsis (const struct command *command, char text[HELP_SYNOPSIS])
 {
   char option[FORM];
 
-  snprintf (text, HELP_SYNOPSIS, "%s", command->operands);
+  snprintf (text, HELP_SYNOPSIS, "%s", command->operands ?: "[VOLUME]");
   for (const struct command_option *o = command->options; o->help; o++) {
     size_t used = strlen (text);
 
-    snprintf (text + used, HELP_SYNOPSIS - used,
-              o->required ? "%s%s" : "%s[%s]", used ? " " : "",
+    snprintf (text + used, HELP_SYNOPSIS - used, o->required ? " %s" : " [%s]",
               form (o->option, option));
   }
   return text;
@@ -42,18 +41,27 @@ wrap (const char *text, int indent, FILE *stream)
   int column = indent;
 
   while (*text) {
-    int length = (int)strcspn (text, *text == '[' ? "]" : " ");
+    int length = 0;
 
-    length += text[length] == ']';
+    for (int depth = 0; text[length] && (depth || text[length] != ' ');
+         length++)
+      depth += (text[length] == '[') - (text[length] == ']');
     if (column > indent && column + 1 + length > WIDTH) {
       fprintf (stream, "\n%*s", indent, "");
       column = indent;
     }
     fprintf (stream, "%s%.*s", column > indent ? " " : "", length, text);
     column += (column > indent) + length;
-    text += length + (text[length] == ' ');
+    text += length + strspn (text + length, " ");
   }
   fputc ('\n', stream);
+}
+
+static void
+show_item (const char *item, const char *help, FILE *stream)
+{
+  fprintf (stream, "  %-*s  ", HELP_COLUMN - 4, item);
+  wrap (help, HELP_COLUMN, stream);
 }
 
 static void
@@ -61,8 +69,7 @@ show_option (enum option option, const char *help, FILE *stream)
 {
   char text[FORM];
 
-  fprintf (stream, "  %-*s  ", HELP_COLUMN - 4, form (option, text));
-  wrap (help, HELP_COLUMN, stream);
+  show_item (form (option, text), help, stream);
 }
 
 static void
@@ -75,26 +82,27 @@ show_command (const struct command *command, FILE *stream)
   wrap (help_synopsis (command, text),
         (int)(strlen (usage) + strlen (command->name) + 1), stream);
   fprintf (stream, "\n%s.\n", command->help);
+  if (command->details)
+    wrap (command->details, 0, stream);
+  if (command->subcommands)
+    fputs ("\nCommands:\n", stream);
+  for (const struct subcommand *s = command->subcommands; s && s->name; s++) {
+    snprintf (text, sizeof text, "%s VOLUME %s", s->name, s->second ?: "");
+    show_item (text, s->help, stream);
+  }
   if (command->takes != TAKES_COMMAND)
     fputs ("\nOptions:\n", stream);
   for (const struct command_option *o = command->options; o->help; o++)
     show_option (o->option, o->help, stream);
-  if (command->takes != TAKES_WORDS && command->takes != TAKES_COMMAND &&
-      !command->no_control)
+  if (!command->no_control)
     show_option (OPTION_CONTROL, option_table[OPTION_CONTROL].general, stream);
   fprintf (stream, "\nExample:\n  twinlog %s %s\n", command->name,
-           command->example);
+           command->example ?: "slog0");
 }
 
 static void
 show_all (FILE *stream)
 {
-  static const char *const titles[] = {[GROUP_DAILY] = "Everyday commands",
-                                       [GROUP_INSPECTION] = "Inspection",
-                                       [GROUP_SETUP] = "Configuration",
-                                       [GROUP_RECOVERY] = "Recovery",
-                                       [GROUP_MANUAL] = "Manual operation"};
-
   fputs ("usage: twinlog COMMAND [VOLUME] [options]\n"
          "\n"
          "twinlog is a block device in the RAM of two machines, made to be the "
@@ -107,12 +115,11 @@ show_all (FILE *stream)
          "nbdkit-twinlog-plugin(1).\n"
          "For a pair that takes over automatically, begin with setup.\n",
          stream);
-  for (enum command_group group = 0; group < GROUP_UNLISTED; group++) {
-    fprintf (stream, "\n%s:\n", titles[group]);
-    for (const struct command *c = command_table; c->name; c++)
-      if (c->group == group)
-        fprintf (stream, "  %-16s %s\n", c->name, c->help);
-    if (group == GROUP_DAILY)
+  for (const struct command_group *g = command_groups; g->title; g++) {
+    fprintf (stream, "\n%s:\n", g->title);
+    for (const struct command *c = g->commands; c->name; c++)
+      fprintf (stream, "  %-16s %s\n", c->name, c->help);
+    if (g->commands == daily_commands)
       fputs ("\nThe remaining commands are for special cases.\n", stream);
   }
   fputs ("\nOptions:\n", stream);

@@ -8,9 +8,4 @@ const struct command *lookup_command (const char *word);
 /* The only command of which WORD is a misspelling or the beginning, or NULL. */
 const struct command *lookup_similar (const char *word);
 
-/* If the command parses its own options, move those before it in WORDS, which
- * end with NULL, behind it.
- */
-void lookup_reorder (char **words);
-
 #endif

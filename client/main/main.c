@@ -8,7 +8,6 @@
 
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 
 /* Nothing that is opened later, such as the lock of an agent, may come to be a
  * standard stream.  What was closed is open the wrong way round, so that its
@@ -28,13 +27,10 @@ int
 main (int argc, char **argv)
 {
   struct arguments arguments;
-  static char version[] = "--version";
   char error[1024];
 
   if (!fill_streams ())
     return command_complain (TL_FAILED, "cannot open /dev/null: %m");
-  if (argc == 2 && strcmp (argv[1], "version") == 0)
-    argv[1] = version;
   if (arguments_parse (&arguments, argc, argv, error, sizeof error) == -1)
     return command_complain (TL_USAGE, "%s", error);
   if (arguments.given[OPTION_HELP]) {

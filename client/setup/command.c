@@ -3,7 +3,6 @@
 #include "setup/setup.h"
 #include "arguments.h"
 #include "lib/clock.h"
-#include "lib/options.h"
 #include "query/wake.h"
 
 #include "config/table.h"
@@ -16,36 +15,9 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#define MOST_WORDS 128
-#define CONNECT 15000 /* milliseconds, for a peer whose node runs */
+#define TIMEOUT 600000 /* milliseconds */
+#define CONNECT 15000  /* milliseconds, for a peer whose node runs */
 #define ADOPTS (1U << TL_SETUP_ADD | 1U << TL_SETUP_UNITS)
-
-static const char usage[] =
-    "usage: twinlog setup POOL [options] [PARAMETER=VALUE ...]\n"
-    "\n"
-    "Give a pool a replicated log and automatic takeover.  Run it first where\n"
-    "the pool is imported.  It asks before any change, and prints the command\n"
-    "for the other machine.  After an interruption, run it again.\n"
-    "\n"
-    "Options:\n"
-    "  --peer [NAME=]ADDRESS     the other machine, on the replication link\n"
-    "  --node NAME               this machine (default: its host name)\n"
-    "  --address ADDRESS/PREFIX  the floating address, or several with commas\n"
-    "  --nfs                     move the NFS server with the pool\n"
-    "  --undo                    remove twinlog from the pool; standby first\n"
-    "  --fenced                  with --undo: the peer is off, or has left\n"
-    "  --yes                     do not ask\n"
-    "  --dry-run                 only show the file and the changes\n"
-    "  --no-wait                 exit when it is the other machine's turn\n"
-    "  --timeout S               seconds for each wait (default: 600)\n"
-    "  --guid GUID               refuse any other pool of that name\n"
-    "  --hosts LIST              how the first machine resolves NFS clients\n"
-    "  --search PATHS            the pool's disks (default: /dev/disk/by-id)\n"
-    "\n"
-    "PARAMETER=VALUE is a line for the file, such as size=4G.\n"
-    "\n"
-    "Example:\n"
-    "  twinlog setup tank --peer beta=10.0.0.2 --address 192.0.2.10/24 --nfs\n";
 
 /* ---- The command line ---- */
 
@@ -92,42 +64,33 @@ take_line (struct setup_job *job, const char *word)
 }
 
 static void
-read_words (struct setup_job *job, char **rest)
+take_arguments (struct setup_job *job, const struct arguments *arguments)
 {
-  const char *words[MOST_WORDS], *timeout = "600", *guid = NULL;
-  const struct option_spec options[] = {
-      {"peer", "[NAME=]ADDRESS", &job->peer, .once = true},
-      {"node", "NAME", &job->node, .once = true},
-      {"address", "ADDRESS/PREFIX", &job->address, .once = true},
-      {"nfs", .given = &job->nfs},
-      {"undo", .given = &job->undo},
-      {"fenced", .given = &job->fenced},
-      {"yes", .given = &job->yes},
-      {"dry-run", .given = &job->dry_run},
-      {"no-wait", .given = &job->no_wait},
-      {"timeout", "S", .value = &timeout},
-      {"guid", "GUID", &guid, .once = true},
-      {"hosts", "LIST", &job->hosts, .once = true},
-      {"search", "PATHS", &job->search, .once = true},
-      {0}};
-  struct option_reader reader = {
-      .program = "twinlog", .usage = usage, .options = options, .rest = rest};
-  uint64_t time;
-  unsigned n;
+  const char *guid = arguments->value[OPTION_GUID];
+  const bool *given = arguments->given;
 
-  for (char **word = rest; *word; word++)
+  job->pool = arguments->words[0];
+  job->peer = arguments->value[OPTION_PEER];
+  job->node = arguments->value[OPTION_NODE];
+  job->address = arguments->value[OPTION_ADDRESS];
+  job->hosts = arguments->value[OPTION_HOSTS];
+  job->search = arguments->value[OPTION_SEARCH];
+  job->nfs = given[OPTION_NFS];
+  job->undo = given[OPTION_UNDO];
+  job->fenced = given[OPTION_FENCED];
+  job->yes = given[OPTION_YES];
+  job->dry_run = given[OPTION_DRY_RUN];
+  job->no_wait = given[OPTION_NO_WAIT];
+  job->timeout = given[OPTION_TIMEOUT] ? arguments->timeout : TIMEOUT;
+  for (char **word = arguments->line; *word; word++)
     if (strpbrk (*word, "\r\n"))
       GIVE_UP (TL_USAGE, "an argument has a line break; remove it");
-  n = option_read_all (&reader, words, MOST_WORDS);
-  if (n == 0 || n > MOST_WORDS || !isalpha ((unsigned char)words[0][0]) ||
-      strpbrk (words[0], "=/"))
+  if (!job->pool || !isalpha ((unsigned char)job->pool[0]) ||
+      strpbrk (job->pool, "=/"))
     GIVE_UP (TL_USAGE,
              "setup takes the name of a pool; see twinlog help setup");
-  if (job->fenced && !job->undo)
-    GIVE_UP (TL_USAGE, "--fenced needs --undo; see twinlog help setup");
-  job->pool = words[0];
-  for (unsigned i = 1; i < n; i++)
-    take_line (job, words[i]);
+  for (unsigned i = 1; i < arguments->n_words; i++)
+    take_line (job, arguments->words[i]);
   if (job->peer && setup_parse_peer (job->peer).address.length &&
       lines_find (&job->wanted, TL_KEY_LISTEN))
     GIVE_UP (TL_USAGE, "give either --peer, or listen@NODE= for both nodes");
@@ -135,10 +98,6 @@ read_words (struct setup_job *job, char **rest)
     GIVE_UP (TL_USAGE,
              "--node %s: a name has 1 to 63 letters, digits, '.', '_' or '-'",
              job->node);
-  if (!tl_typed_option_seconds (&time, timeout, 0, 86400 * TL_TYPED_SECOND))
-    GIVE_UP (TL_USAGE, "--timeout %s: expected seconds from 0 to 86400",
-             timeout);
-  job->timeout = (int64_t)(time / 1000);
   job->guid = guid ? strtoull (guid, NULL, 10) : 0;
   if (guid && (!job->guid || guid[strspn (guid, "0123456789")]))
     GIVE_UP (TL_USAGE,
@@ -256,10 +215,7 @@ command_setup (const struct arguments *arguments)
   unsigned changes;
 
   setlinebuf (stdout);
-  read_words (&job, arguments->rest);
-  if (arguments->given[OPTION_CONTROL])
-    return command_complain (TL_USAGE,
-                             "setup takes no --control; give control=PATH");
+  take_arguments (&job, arguments);
   if (geteuid () != 0)
     return command_complain (TL_FAILED,
                              "setup reads the disks; run it as root");

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #define SECONDS 10 /* to watch a log; two groups, if it has little to do */
-#define SECONDS_MAX 1000000000
 
 /* As people name a pool: by a dataset or its directory, too. */
 static bool
@@ -60,17 +59,9 @@ int
 size_parse (const struct arguments *arguments, struct size_wanted *wanted,
             char *error, size_t error_size)
 {
-  const char *seconds = arguments->value[OPTION_SECONDS];
-  uint64_t time = SECONDS * TL_TYPED_SECOND;
-
-  *wanted = (struct size_wanted){0};
-  if (seconds && !tl_typed_option_seconds (&time, seconds, 0,
-                                           SECONDS_MAX * TL_TYPED_SECOND))
-    return command_explain (-1, error, error_size,
-                            "--seconds %s: expected seconds from 0 to %d, such "
-                            "as 30, 0.5 or 500ms",
-                            seconds, SECONDS_MAX);
-  wanted->seconds = (double)time / TL_TYPED_SECOND;
+  *wanted = (struct size_wanted){.seconds = SECONDS};
+  if (arguments->given[OPTION_SECONDS])
+    wanted->seconds = (double)arguments->time[OPTION_SECONDS] / TL_TYPED_SECOND;
   for (unsigned i = 0; i < arguments->n_words; i++) {
     const char *word = arguments->words[i];
     bool is_size;

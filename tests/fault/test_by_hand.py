@@ -130,7 +130,7 @@ def test_import_on_standby():
     a.node.wait(WAIT, next_reason='pool-on-both')
     pair.wait_for(lambda: 'pool-on-standby' in str(
         a.node.get('takeover-problems')), 'the finding', WAIT)
-    b.run('pools', '--leave', expect=pair.FAILED)
+    b.run('pools leave', expect=pair.FAILED)
     equal((b.told('zpool export'), a.was_reset()), (0, False),
           'exports on b, and a reset of a')
 

@@ -72,7 +72,7 @@ def begin_shutdown(machine):
 
 def power_off(machine):
     begin_shutdown(machine)
-    machine.run('pools', '--leave')
+    machine.run('pools leave')
     machine.stop_agent()
     machine.node.terminate()
     machine.power_cut()
@@ -182,7 +182,7 @@ def test_by_hand():
     switch_on(a)
     equal(site.log_vdevs()[0]['temporary'], False, 'the offline is temporary')
     a.zpool('offline', '-t', 'tank', LEAF)
-    a.run('pools', '--prepare')
+    a.run('pools prepare')
     equal(site.log_vdevs()[0]['temporary'], False, 'the same under the mark')
     switch_off(a, ['OFFLINE'])
 
@@ -308,7 +308,7 @@ def test_poweroff_before_import():
             b.stop_agent()
         begin_shutdown(b)
         with ThreadPoolExecutor() as pool:
-            leave = pool.submit(b.run, 'pools', '--leave')
+            leave = pool.submit(b.run, 'pools leave')
             (b.root / obstacle).unlink()
             leave.result()
         equal((drained(b), site.logs(), b.has()), (True, ['OFFLINE'], False),
@@ -335,17 +335,17 @@ def test_slow_takeover():
 def test_shutdown():
     """A machine that stops does not go back.  A spool needs no change."""
     a = Site(deadline=5).start().a
-    a.run('pools', '--prepare')
+    a.run('pools prepare')
     equal(changes(a), [], 'changes without a shutdown')
     begin_shutdown(a)
-    a.run('pools', '--prepare')
+    a.run('pools prepare')
     reaches(a, 'on', 'node')
     for parameters, expected in (
             ({'write_through': 'off'}, False), ({'spool': True}, False),
             ({'spool': True, 'write_through': 'always'}, True)):
         other = Site(deadline=5, **parameters).start().a
         begin_shutdown(other)
-        other.run('pools', '--prepare')
+        other.run('pools prepare')
         equal(drained(other), expected, f'drained with {parameters}')
     equal(drained(a), True, 'still drained')
 

@@ -29,7 +29,7 @@ def test_log_removed():
         if fence == 'on':
             site.a.node.kill()
         else:
-            site.a.run('pools', '--leave')
+            site.a.run('pools leave')
         site.b.says('pool tank is left alone')
         pair.wait_for(lambda: not site.b.node.get('machine')['pools'],
                       'b forgets the pool', WAIT)
@@ -45,7 +45,7 @@ def test_log_replaced():
     pair.wait_for(lambda: site.b.node.get('peer-machine')['imports']['pools']
                   == [{'guid': str(GUID), 'log': False}], 'the report', WAIT)
     site.a.stop_agent()
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.node.wait(WAIT, next_reason='log-in-doubt')
     site.a.follow()
     site.b.says('pool tank is left alone')
@@ -96,7 +96,7 @@ def test_pool_stays_behind():
     pair.contains(site.a.run('move', '--pool', 'tnak', expect=FAILED),
                   ['pool tank also has its log'], 'the refusal')
     site.a.write('fail-status', '')
-    pair.contains(site.a.run('pools', '--leave', expect=FAILED),
+    pair.contains(site.a.run('pools leave', expect=FAILED),
                   ['zpool status fails'], 'the refusal')
     equal(site.a.node.get('role'), 'Primary', 'the role of a')
     equal(site.a.told('systemctl stop'), 0, 'stops of the services')
@@ -108,7 +108,7 @@ def test_log_just_replaced():
     site = Site(deadline=5).start()
     site.a.verdict()
     site.a.write('no-log', '')
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.says('pool tank is left alone')
     is_left_alone(site)
     pair.wait_for(lambda: not site.a.node.get('machine')['findings'],
@@ -120,7 +120,7 @@ def test_unit_stops_after_the_replacement():
     site = Site(deadline=5).start()
     site.a.verdict()
     site.a.write('no-log', '')
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.a.stop_agent()
     site.b.says('pool tank is left alone')
     is_left_alone(site)
@@ -128,7 +128,7 @@ def test_unit_stops_after_the_replacement():
 
 def drains(machine, commands, *options, **keywords):
     machine.write('told', '')
-    said = machine.run('pools', '--drain', *options, **keywords)
+    said = machine.run('pools drain', *options, **keywords)
     equal(re.findall('zpool ((?:offline|sync).*)', machine.read('told')),
           commands, 'the commands')
     return said
@@ -156,7 +156,7 @@ def test_drain_of_idle_datasets():
     a.write('hang-offline', '')
     a.write('fail-sync', '')
     with ThreadPoolExecutor() as pool:
-        drain = pool.submit(a.run, 'pools', '--drain')
+        drain = pool.submit(a.run, 'pools drain')
         try:
             pair.wait_for(lambda: a.told('zpool sync tank') > 2, 'syncs', WAIT)
             (a.root / 'fail-sync').unlink()

@@ -86,7 +86,7 @@ def test_peer_stops_after_a_move():
     with open(site.b.root / 'run/twinlog-slog0.lock', 'a') as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # b reports, but does not fence
         for role in ('primary', 'standby'):
-            site.a.run('pools', '--leave')
+            site.a.run('pools leave')
             equal(site.holders(), {'a'}, f'the holders after a stop as {role}')
         site.a.power_cut()
     site.b.serves()
@@ -180,7 +180,7 @@ def test_disk_leaves_before_a_move():
     may_release(site.a)
     site.a.stop_agent()
     Path(spare.path).write_text('')
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.serves()
     equal(spare.state()['holder'], 'a', 'the holder after the move')
     site.a.follow()
@@ -255,7 +255,7 @@ def test_release():
     site.a.pause()
     site.b.serves()
     site.b.stop_agent()
-    site.b.run('pools', '--leave')
+    site.b.run('pools leave')
     equal(keys(site), [{'b'}] * 3, 'the keys beside a paused machine')
     site.a.power_cut()
     site.b.follow()
@@ -265,7 +265,7 @@ def test_release():
     site.a.power_cut()
     site.b.node.wait(WAIT, copies=1, suspended=False)
     site.b.stop_agent()
-    site.b.run('pools', '--leave')
+    site.b.run('pools leave')
     is_free(site)
 
 
@@ -289,7 +289,7 @@ def test_leftover_is_named():
     site = agents.Site(takeover='off').start()
     site.disks[0].change(keys={'a': site.key_of(site.a)}, holder='a', type=5)
     site.b.write('fail-import', '')
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.says('is still reserved from takeover=on')
 
 

@@ -61,7 +61,7 @@ class Machine(alerts.Machine):
                 preexec_fn=pair.die_with_parent)
 
     def follow(self):
-        self.agent = self.unit(self.words('pools', '--follow'))
+        self.agent = self.unit(self.words('pools follow'))
 
     def type(self, script, *options, expect=DONE):
         """As in a terminal that has inherited JOURNAL_STREAM."""
@@ -73,8 +73,8 @@ class Machine(alerts.Machine):
                   for line in result.stderr.splitlines()), result.stderr)
 
     def reboot(self):
-        equal(self.unit(self.words('pools', '--leave')).wait(2 * WAIT), DONE,
-              'the exit status of --leave')
+        equal(self.unit(self.words('pools leave')).wait(2 * WAIT), DONE,
+              'the exit status of pools leave')
         self.agent.terminate()
         self.event('stopped')
         self.node.terminate()

@@ -150,7 +150,7 @@ def test_failed_export():
     a.write('fail-export', '')
     a.node.kill()
     shares = a.told('zfs share')
-    said = a.run('pools', '--leave', expect=FAILED)
+    said = a.run('pools leave', expect=FAILED)
     equal((a.has(), a.told('zfs share')), (True, shares), 'import and shares')
     contains(said, ['its lost log'], 'the last line')
 
@@ -269,7 +269,7 @@ def test_unattended():
     active = site.a if site.a.has() else site.b
     site.settle(active)
     active.says('to acknowledge this')
-    active.run('failover', '--acknowledge-loss')
+    active.run('acknowledge-loss')
     pair.wait_for(lambda: not loss(site.a) and not loss(site.b), 'no record',
                   WAIT)
 
@@ -285,7 +285,7 @@ def test_pool_lives():
     for machine in site.nodes:
         advises(machine, 'lacks-writes', 'export the pool there')
         machine.run(*ACCEPT, '--fenced', expect=REFUSED)
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     pair.wait_for(lambda: any('the loss stays' in machine.read('said')
                               for machine in site.nodes), 'the recovery', WAIT)
 
@@ -301,11 +301,11 @@ def test_record_outlives_its_machine():
     a.boot()
     a.node.wait(WAIT, log_loss='a loss')
     a.says('to acknowledge this')
-    a.run('failover', '--acknowledge-loss')
+    a.run('acknowledge-loss')
     a.node.wait(WAIT, log_loss='')
     b.boot()
     pair.wait_for(copy.exists, 'a new copy', WAIT)
-    b.run('failover', '--acknowledge-loss')
+    b.run('acknowledge-loss')
     pair.wait_for(lambda: not copy.exists(), 'no copy', WAIT)
 
 
@@ -344,7 +344,7 @@ def test_outdated_pools():
     check(site.b.has(), 'the pool is not imported')
     site.b.says('pool gone is not served')
     for machine, name in ((site.a, 'gone'), (site.b, 'tank'), (site.b, 'x')):
-        machine.run('failover', '--forget-pool', name, expect=REFUSED)
+        machine.run('forget-pool', name, expect=REFUSED)
     site.b.program('twinlog', 'forget-pool', 'slog0', 'gone')
     pair.wait_for(lambda: site.logs() == ['ONLINE'], 'a new log', WAIT)
     site.b.node.wait(WAIT, next_reason='serves')
@@ -385,8 +385,7 @@ def test_usage():
     site = Site(takeover='off')
     site.pair.create()
     for options in (['--accept-loss', '--fence', 'true'],
-                    ['--force', '--fenced'], ['--forget-pool', 'x', '--fenced'],
-                    ['--accept-loss', '--acknowledge-loss']):
+                    ['--force', '--fenced']):
         said = site.a.run('failover', *options, expect=pair.USAGE)
         equal(said.count('\n'), 1, f'the lines of {said}')
 

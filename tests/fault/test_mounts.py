@@ -103,7 +103,7 @@ def test_shutdown():
     verdict(a, 'ready', [], ['extra-mount@a'])
     a.stop_agent()
     zfs(a, 'mount tank/late')
-    a.run('pools', '--leave')
+    a.run('pools leave')
     b.serves()
     contains(b.read('proc/self/mounts'), ['tank/late', 'tank/data'], 'mounts')
 

@@ -22,8 +22,8 @@ def test_not_ready():
     site.a.stop_agent()
     pair.contains(site.b.run('move', expect=REFUSED),
                   ['on a, twinlog-pools does not report'], 'the refusal')
-    pair.contains(site.b.run('pools', '--leave'), ['the role stays here'],
-                  'the end of --leave')
+    pair.contains(site.b.run('pools leave'), ['the role stays here'],
+                  'the end of pools leave')
     equal(site.b.node.get('machine')['pools'][0]['place'], 'away',
           'the pool in the last report')
 
@@ -57,9 +57,9 @@ def test_import_runs():
     site = Site(deadline=5, takeover=POWER).start()
     site.b.stop_agent()
     site.b.write('hang-import', '')
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.run('move', '--take', '--timeout', '3', expect=FAILED)
-    for words in (('move', '--force'), ('pools', '--leave')):
+    for words in (('move', '--force'), ('pools leave',)):
         pair.contains(site.b.run(*words, expect=FAILED), ['has not finished'],
                       'the refusal')
     login = dict.fromkeys(('TMPDIR', 'XDG_RUNTIME_DIR', 'HOME'),
@@ -75,7 +75,7 @@ def test_handover_during_import():
     site = Site(deadline=5, takeover=POWER).start()
     a, b = site.nodes
     b.write('hang-import', '')
-    a.run('pools', '--leave')
+    a.run('pools leave')
     pair.wait_for(lambda: any(pool['place'] == 'importing' for pool in
                               a.node.get('peer-machine')['pools']),
                   'b reports its import', 2 * WAIT)
@@ -104,7 +104,7 @@ def test_move_is_final():
     site = Site(deadline=5, takeover='off').start()
     site.b.write('bin/zfs', ZFS_WITHOUT_SHARES)
     site.a.stop_agent()
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.node.wait(WAIT, next_reason='not-served')
 
     def silence():  # at the last report of b

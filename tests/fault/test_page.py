@@ -13,12 +13,13 @@ from lib.cockpit import WAIT
 from lib.pair import check, equal
 
 MARKUP = '<img src=x onerror=alert(1)> & <b>'
-MOVE = '''#!/bin/sh
+TWINLOG = '''#!/bin/sh
+[ "$1" = move ] || exec "$TWINLOG_COMMAND" "$@"
 case $* in *--dry-run) ;; *)
   touch "$TWINLOG_SYSROOT/held"
   while [ -e "$TWINLOG_SYSROOT/hold" ]; do sleep 0.1; done ;;
 esac
-exec {scripts}/twinlog-move "$@" --search {shelf}
+exec "$TWINLOG_COMMAND" "$@" --search {shelf}
 '''
 JOURNALCTL = f'''#!/bin/sh
 case $* in *MESSAGE_ID=*) exec "$TWINLOG_SYSROOT/bin/journalctl" "$@" ;; esac
@@ -30,8 +31,7 @@ def console(files, machine):
     """Its Cockpit has the machine's stand-ins, but a real journal."""
     environment = machine.environment()
     environment['PATH'] = f'{machine.root}/console:{environment["PATH"]}'
-    machine.write('console/twinlog-move', MOVE.format(
-        scripts=f'{pair.SOURCE}/scripts', shelf=machine.site.shelf))
+    machine.write('console/twinlog', TWINLOG.format(shelf=machine.site.shelf))
     machine.write('console/journalctl', JOURNALCTL)
     return cockpit.Session(files, environment, nbdkit=machine.node.log_path,
                            twinlog_pools=machine.root / 'said')
@@ -84,7 +84,7 @@ def moves(page, site):
     pair.wait_for((site.b.root / 'held').exists, 'the move has begun', WAIT)
     page.check_console()
     page.close()
-    pair.wait_for(lambda: pair.run(['pgrep', '-f', 'wait twinlog-move slog0',
+    pair.wait_for(lambda: pair.run(['pgrep', '-f', 'wait twinlog move slog0',
                                     '--ns', os.getpid(), '--nslist', 'net'])
                   .returncode == 1, 'Cockpit has ended its child', WAIT, 0.2)
     os.unlink(hold)

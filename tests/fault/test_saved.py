@@ -44,7 +44,7 @@ def holds(node, text):
 def shut_down(machine):
     systemctl = machine.read('bin/systemctl')
     machine.write('bin/systemctl', STOPPING)
-    machine.run('pools', '--leave')
+    machine.run('pools leave')
     machine.stop_agent()
     machine.node.terminate()
     machine.power_cut()

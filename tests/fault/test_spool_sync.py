@@ -53,16 +53,16 @@ def test_scripts_wait():
     tools = pair.make_directory()
     for name in ('zpool', 'zfs'):
         os.symlink('/bin/true', os.path.join(tools, name))
-    for words in (['twinlog-move'], ['twinlog-pools', '--leave']):
+    for words in (['move'], ['pools', 'leave']):
         both = spooled.create(deadline=60, arbiter=False)
         restart_b(both)
         with faulty(both.b, word='hang'):
             both.a.resume()
             both.wait_complete(both.a)
             said = pair.run(
-                [os.path.join(pair.SOURCE, 'scripts', words[0]), 'slog0',
-                 '--control', both.a.control, '--dry-run', *words[1:]],
-                env=dict(pair.environment(), TWINLOG_COMMAND=pair.TWINLOG,
+                [pair.TWINLOG, *words, 'slog0', '--control', both.a.control,
+                 '--dry-run'],
+                env=dict(pair.environment(),
                          PATH=f'{tools}:{os.environ["PATH"]}',
                          TWINLOG_SYSROOT=pair.make_directory())).stderr
             pair.check(0 <= said.find('spool is in sync')

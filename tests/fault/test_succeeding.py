@@ -91,7 +91,7 @@ def test_one_shelf():
     a.verdict()
     a.write('bin/systemctl',
             TELLS + '[ "$1" != is-system-running ] || echo stopping\n')
-    a.run('pools', '--leave')
+    a.run('pools leave')
     check(b.has(), 'a has waited for the import')
     a.power_cut()
     a.write('bin/systemctl', TELLS)

@@ -141,7 +141,7 @@ def test_replay_ends_early():
     loss = pair.wait_for(lambda: b.node.get('log-loss'), 'the loss', WAIT)
     contains(loss, ['the replay of tank/a b early'], 'the loss')
     b.serves()
-    b.run('failover', '--acknowledge-loss')
+    b.run('acknowledge-loss')
     b.stop_agent()
     contains(b.run('failover').splitlines()[-1], ['done'], 'a second look')
     b.write('dev/kmsg', message(4, 10, 'tank'))
@@ -180,7 +180,7 @@ def test_loss_with_a_locked_dataset():
     active = lose_log(site)
     equal((site.logs(), datasets.noted()), (['FAULTED'], ['secret']),
           'the log and the notes')
-    active.run('failover', '--acknowledge-loss')
+    active.run('acknowledge-loss')
     pair.wait_for(lambda: not active.node.get('log-loss'), 'no record', WAIT)
     site.settle(active)
 

@@ -53,7 +53,7 @@ def test_restart():
     record_loss(site)
     b.stop_agent()
     began = time.monotonic()
-    with subprocess.Popen(a.words('failover', '--acknowledge-loss'),
+    with subprocess.Popen(a.words('acknowledge-loss'),
                           env=a.environment()) as command:
         wait_for(lambda: passes_on(a), 'the request', WAIT)
         a.stop_agent()

@@ -5,11 +5,9 @@ import re
 
 from lib import pair
 
-SCRIPTS = ('twinlog-failover', 'twinlog-move', 'twinlog-pools',
-           'twinlog-arbiter-file')
+SCRIPTS = ('twinlog-failover', 'twinlog-arbiter-file')
 # An option with a value, of each program that has any.
 VALUED = {'twinlog': '--control', 'twinlog-failover': '--fence',
-          'twinlog-move': '--other', 'twinlog-pools': '--search',
           'twinlog-arbiter-disk': '--disks', 'twinlog-arbiter-etcd': '--config',
           'twinlog-arbiter-seed': '--config',
           'twinlog-arbiter-test': '--volume'}
@@ -37,7 +35,6 @@ def test_help_and_version():
     with open(f'{pair.SOURCE}/meson.build') as file:
         version = re.search(r" version: '(.*)'", file.read())[1]
     for words in (['nbdkit', pair.PLUGIN, '--version'],
-                  [pair.TWINLOG, 'version'],
                   [f'{pair.BUILD}/client/twinlog-arbiter-file', '--version']):
         pair.contains(pair.run(words).stdout, [f' {version}\n'], words[0])
     for name in (*VALUED, *OTHERS):
@@ -59,30 +56,28 @@ def test_verbs():
         pair.check(max(map(len, text.splitlines())) <= 80, f'too wide: {text}')
         pair.equal(run('twinlog', verb, '-h').stdout, text, verb)
     for text, words in (
-            ('twinlog-move: name a volume', 'move'),
+            ('name a volume', 'move'),
             ('--fence needs a value', 'failover slog0 --fence --dry-run'),
             ('this machine has none', 'check'),
             ('no target', 'move slog0 b'),
-            ('--share needs a value', '--share move slog0'),
+            ('unknown command "slog0"', '--share move slog0'),
             ('then a pool', 'forget-pool slog0'),
-            ('unknown option', 'acknowledge-loss slog0 --fenced'),
+            ('takes no --fenced', 'acknowledge-loss slog0 --fenced'),
             ('on|off', 'write-through of'),
             ('on|off', 'write-through slog0 of'),
             ('no other option', 'check slog0 --quiet --json'),
             ('expected follow, leave', 'pools slog0'),
             ('expected follow, leave', 'pools laeve slog0'),
-            ('exclude each other', 'pools leave slog0 --follow'),
-            ('one volume', 'pools leave drain slog0'),
-            ('use twinlog move', 'takeover'),
+            ('unknown option', 'pools leave slog0 --follow'),
+            ('pools leave VOLUME', 'pools leave drain slog0'),
             ('expected status, seed', 'arbiter slog0'),
             ('arbiter add VOLUME DEV', 'arbiter add slog0'),
-            ('arbiter init VOLUME', 'arbiter init ../slog0'),
+            ('not the name of a volume', 'arbiter init ../slog0'),
             ('init takes no --force', 'arbiter init slog0 --force'),
             ('no --control', '--control x arbiter status slog0'),
             ('no --control', '--control x setup tank --dry-run'),
             ('no other option', 'check slog0 --services --json')):
         refuses(text, 'twinlog', *words.split())
-    refuses('one volume', 'twinlog-pools', 'leave', 'slog0')
 
 
 def test_missing_value():
@@ -90,10 +85,10 @@ def test_missing_value():
         for rest in ((), ('',), (' ',), ('--dry-run',), ('-h',), ('--',)):
             refuses(f'{option} needs a value', name, option, *rest)
         refuses(f'{option} needs a value', name, f'{option}=')
-    refuses('needs a value', 'twinlog-move', '--share', '--dry-run')
-    refuses('needs a value', 'twinlog', '--control', '', 'takeover', 'move')
+    refuses('needs a value', 'twinlog', 'move', '--share', '--dry-run')
+    refuses('needs a value', 'twinlog', '--control', '', 'move')
     for words in (('--share', ''), ('--share=',), ('--other=--x',)):
-        refuses('name a volume', 'twinlog-move', *words)
+        refuses('name a volume', 'twinlog', 'move', *words)
 
 
 def test_no_abbreviation():

@@ -1,5 +1,5 @@
 """An export that fails has unshared all datasets and unmounted some, as
-zpool_disable_datasets of OpenZFS does.  twinlog-pools and twinlog-move serve
+zpool_disable_datasets of OpenZFS does.  twinlog pools and twinlog move serve
 them again.
 """
 
@@ -72,7 +72,7 @@ def test_leave():
     both = pair.Pair().create()
     for system, home in (('running', True), ('stopping', False)):
         a = Server(both.a, system)
-        a.run('twinlog-pools', '--leave', expect=FAILED,
+        a.run('twinlog pools leave', expect=FAILED,
               says=['pool tank stays', 'is busy'])
         a.serves_again(home)
     pair.equal(both.a.get('role'), 'Primary', 'role')
@@ -83,7 +83,7 @@ def test_not_detached():
     a = Server(pair.Pair().create().a)
     a.write('export-tank', '')
     a.write('twinlog-detach', f'exit {pair.REFUSED}')
-    a.run('twinlog-pools', '--leave', expect=FAILED, says=['volume stays'])
+    a.run('twinlog pools leave', expect=FAILED, says=['volume stays'])
     a.serves_again(home=True)
     pair.check(a.has('tank'), 'tank is imported')
 
@@ -92,7 +92,7 @@ def test_hangs():
     """An export that may still end is neither repeated nor undone."""
     a = Server(pair.Pair().create().a)
     a.write('export-tank', 'rm mounted/tank/yes; hang')
-    a.run('twinlog-pools', '--leave', '--timeout', '2', expect=FAILED,
+    a.run('twinlog pools leave', '--timeout', '2', expect=FAILED,
           says=['may be exported later'])
     pair.equal(a.told('export tank'), 1, 'exports')
     pair.check(a.has('home') and not a.has('mounted/tank/yes'),
@@ -102,13 +102,13 @@ def test_hangs():
 def test_move():
     both = pair.Pair().create()
     a = Server(both.a)
-    a.run('twinlog-move', '--pool', 'home,tank', expect=FAILED,
+    a.run('twinlog move', '--pool', 'home,tank', expect=FAILED,
           says=['nothing has moved'])
     a.serves_again(home=True)
     # A secondary imports nothing: it does not have the log.
     both.a.twinlog('switchover', expect=DONE)
-    for script, *options in (('twinlog-move', '--pool', 'home,tank'),
-                             ('twinlog-pools', '--leave')):
+    for script, *options in (('twinlog move', '--pool', 'home,tank'),
+                             ('twinlog pools leave',)):
         a = Server(both.a)
         a.run(script, *options, expect=FAILED)
         a.serves_again(home=False)

@@ -1,4 +1,4 @@
-"""Which pool twinlog-pools --follow imports without reservations: with a power
+"""Which pool twinlog pools follow imports without reservations: with a power
 command (F6), and without takeover= (T8).  The stand-ins are those of
 lib/agents.py, whose two machines have one host name.
 """
@@ -73,7 +73,7 @@ def test_dead_log():
     """The export could not write the label of the log."""
     site = plain().start()
     site.a.write('dead-log', '')
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     check('state: 0' in site.log.read_text(), 'the log says exported')
     site.settle(site.b)
     equal(site.b.told('import -f'), 0, 'imports by force')
@@ -84,7 +84,7 @@ def test_import_fails():
     site = Site().start()
     site.b.write('fail-import', '')
     site.a.stop_agent()  # so b keeps the role
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.says('pool tank is not imported')
     check('took over' not in site.b.read('said'), 'the log claims a takeover')
     (site.b.root / 'fail-import').unlink()
@@ -102,9 +102,9 @@ def test_two_of_one_name():
     site.b.write('other/disks', '')
     site.b.write('other/state', 'ONLINE\n')
     os.rename(f'{site.b.root}/other', f'{site.b.root}/{KSTAT}/tank')
-    site.a.run('pools', '--leave')
+    site.a.run('pools leave')
     site.b.says('pool tank is not imported')
-    site.b.run('pools', '--leave')
+    site.b.run('pools leave')
     equal(site.b.told('zpool export'), 0, 'exports on b')
     site.a.serves()
 

@@ -1,4 +1,4 @@
-"""What scripts/twinlog-failover and twinlog-move make of pools that fail or
+"""What scripts/twinlog-failover and twinlog move make of pools that fail or
 hang.  The programs of ZFS are stand-ins that answer as OpenZFS does, and so is
 `twinlog attach`, which takes a kernel with NBD.  tests/vm has the real ones.
 """
@@ -164,7 +164,7 @@ def test_suspended_before():
     for pools, status in (('tank', FAILED), ('tank,home', PARTLY)):
         a.fail_over('--pool', pools, expect=status,
                     says=['pool tank is SUSPENDED'])
-    a.run('twinlog-move', '--take', '--dry-run', '--pool', 'tank',
+    a.run('twinlog move', '--take', '--dry-run', '--pool', 'tank',
           expect=FAILED, says=['pool tank is SUSPENDED'])
 
 
@@ -237,18 +237,19 @@ def test_move():
                          if key in ('PATH', 'TWINLOG_COMMAND',
                                     'TWINLOG_SYSROOT'))
     a.write('other', '#!/bin/sh\necho "$1" | sed "s,^TWINLOG_COMMAND=[^ ]* ,,;'
+            f's,{a.directory},{b.directory},;'
             f's,{both.a.control},{both.b.control}," >{a.directory}/there\n'
             f'{variables} exec sh {a.directory}/there\n')
     for pool in ('tank', 'home'):
         b.write(f'import-{pool}', 'exit 1')
-    a.run('twinlog-move', '--pool', 'tank home', '--other',
+    a.run('twinlog move', '--pool', 'tank home', '--other',
           f'{a.directory}/other', expect=FAILED, says=['serves them again'])
     pair.equal((both.a.get('role'), a.has('tank'), a.has('home')),
                ('Primary', True, True), 'what a has taken back')
     for pool in ('tank', 'home'):
         b.write(f'import-{pool}', '')
     not_mounting(b)
-    a.run('twinlog-move', '--pool', 'tank home', '--other',
+    a.run('twinlog move', '--pool', 'tank home', '--other',
           f'{a.directory}/other', expect=PARTLY, says=['moved', 'named above'])
     pair.equal(both.b.get('role'), 'Primary', 'role')
     pair.equal([a.has('tank'), a.has('home'), b.has('tank'), b.has('home')],
@@ -262,17 +263,17 @@ def test_move_back():
     pools = (*SOON, '--pool', 'home', '--pool', 'tank')
     for wrong in ('echo "pool is busy"; exit 1', 'hang'):
         a.write('export-tank', wrong)
-        a.run('twinlog-move', *pools, expect=FAILED, says=['nothing has moved'])
+        a.run('twinlog move', *pools, expect=FAILED, says=['nothing has moved'])
         pair.check(a.has('home') and a.has('tank'), 'both are imported')
     before = a.told('share')
     a.write('tank', 'SUSPENDED\n')
-    a.run('twinlog-move', *pools, expect=FAILED, says=['Nothing was changed'])
+    a.run('twinlog move', *pools, expect=FAILED, says=['Nothing was changed'])
     pair.equal(a.told('export home'), 2, 'exports')
     pair.equal(a.told('share'), before, 'shared')
     # Where zpool cannot tell whether a pool is imported, it may well be.
     a.write('list-tank', 'exit 2')
     a.write('export-tank', 'exit 1')
-    a.run('twinlog-move', '--pool', 'tank', expect=FAILED,
+    a.run('twinlog move', '--pool', 'tank', expect=FAILED,
           says=['nothing has moved'])
     pair.equal(a.told('export tank'), 3, 'exports')
     pair.equal(both.a.get('role'), 'Primary', 'role')

@@ -16,7 +16,7 @@ def start(**parameters):
 
 def stop(machine):
     """As the units do."""
-    machine.run('pools', '--leave')
+    machine.run('pools leave')
     machine.stop_agent()
     machine.node.terminate()
 

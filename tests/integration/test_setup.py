@@ -125,7 +125,7 @@ def test_peer_became_primary():
     a.node.twinlog('switchover', expect=pair.DONE)
     contains(a.setup(*site.short, expect=FAILED),
              ['restart twinlog-pools@slog0 on the peer'], 'setup')
-    b.run('pools', '--leave')
+    b.run('pools leave')
     b.stop_agent()
     b.follow()
     is_ready(a.setup(*site.short))

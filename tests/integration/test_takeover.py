@@ -1,4 +1,4 @@
-"""scripts/twinlog-failover and twinlog-move up to the point where a kernel with
+"""scripts/twinlog-failover and twinlog move up to the point where a kernel with
 NBD and a pool are needed: what they refuse, and that they change nothing then.
 """
 
@@ -15,8 +15,10 @@ def call(script, node, *options):
     """Words and environment."""
     environment = dict(pair.environment(), TWINLOG_COMMAND=pair.TWINLOG,
                        TWINLOG_SYSROOT=pair.make_directory())
-    return ([os.path.join(SCRIPTS, script), node.volume, '--control',
-             node.control, *options], environment)
+    words = [os.path.join(SCRIPTS, script)] if script == 'twinlog-failover' \
+        else [pair.TWINLOG, *script.split()[1:]]
+    return ([*words, node.volume, '--control', node.control, *options],
+            environment)
 
 
 def run(script, node, *options):
@@ -42,8 +44,8 @@ def test_usage():
                           (('--fenced', 'other'), 'one volume'),
                           (('--bogus',), 'unknown option --bogus')):
         expect(USAGE, text, 'twinlog-failover', node, *options)
-    expect(USAGE, 'exclude', 'twinlog-move', node, '--take', '--other', 'x')
-    for script in ('twinlog-failover', 'twinlog-move'):
+    expect(USAGE, 'exclude', 'twinlog move', node, '--take', '--other', 'x')
+    for script in ('twinlog-failover', 'twinlog move'):
         expect(UNREACHABLE, '', script, node,
                *(('--fenced',) if 'failover' in script else ()))
 
@@ -165,10 +167,10 @@ def test_fencing_comes_second():
 def test_move_refused():
     """The partner is away; and a second half without the first."""
     both = pair.Pair(deadline=1).create()
-    expect(REFUSED, 'not Primary', 'twinlog-move', both.b, '--take')
+    expect(REFUSED, 'not Primary', 'twinlog move', both.b, '--take')
     both.b.kill()
     both.a.wait(copies=1)
-    expect(REFUSED, 'UpToDate', 'twinlog-move', both.a)
+    expect(REFUSED, 'UpToDate', 'twinlog move', both.a)
     pair.equal(both.a.get('role'), 'Primary', 'role')
 
 
@@ -185,7 +187,7 @@ def test_move_exports_first():
         with open(os.path.join(programs, name), 'w', encoding='utf-8') as file:
             file.write(f'#!/bin/sh\necho "{name} $*" >>{told}\n')
             os.fchmod(file.fileno(), 0o755)
-    words, environment = call('twinlog-move', both.a, '--pool', 'tank',
+    words, environment = call('twinlog move', both.a, '--pool', 'tank',
                               '--other', os.path.join(programs, 'other'))
     environment['PATH'] = programs + ':' + environment['PATH']
     result = pair.run(words, env=environment)
@@ -208,7 +210,7 @@ def test_move_without_arbiter():
     client.shutdown()
     both.a.wait(clients=0)
     # How it takes all back into use takes a kernel with NBD.
-    expect(FAILED, 'the role was not handed over', 'twinlog-move', both.a,
+    expect(FAILED, 'the role was not handed over', 'twinlog move', both.a,
            '--socket', '/nonexistent')
     pair.equal(both.a.get('role'), 'Primary', 'role')
 
@@ -216,7 +218,7 @@ def test_move_without_arbiter():
 def test_nobody_reads():
     """What cannot be said ends nothing, and changes no exit status."""
     both = pair.Pair().create()
-    words, environment = call('twinlog-move', both.b, '--take')
+    words, environment = call('twinlog move', both.b, '--take')
     result = pair.run(['sh', '-c', 'exec "$@" 2>/dev/full', 'sh', *words],
                       env=environment)
     pair.equal(result.returncode, REFUSED, 'exit status')

@@ -41,7 +41,7 @@ exit 0
 
 
 class Follower(Machine):
-    """A node with `twinlog-pools --follow` beside it."""
+    """A node with `twinlog pools follow` beside it."""
 
     nodes = ()  # whose logs are shown: those of the pair
 
@@ -52,9 +52,8 @@ class Follower(Machine):
 
     def follow(self):
         self.process = subprocess.Popen(
-            [os.path.join(pair.SOURCE, 'scripts/twinlog-pools'),
-             self.node.volume, '--follow', '--control', self.node.control,
-             '--share', 'share'], env=self.environment(),
+            ['twinlog', 'pools', 'follow', self.node.volume, '--control',
+             self.node.control, '--share', 'share'], env=self.environment(),
             start_new_session=True, preexec_fn=pair.die_with_parent,
             stderr=open(os.path.join(self.directory, 'said'), 'w'))
         pair.stop_at_end(self)
@@ -84,7 +83,7 @@ def reboot(both, a, b):
     pair.check(not b.has('tank'), 'the other machine has the pool, too')
     a.write('status--LP', STATUS.format(a.device))
     b.write('import-tank', 'exit 1')
-    a.run('twinlog-pools', '--leave', expect=DONE, says=['switching over'])
+    a.run('twinlog pools leave', expect=DONE, says=['switching over'])
     b.says('pool tank is not imported')
     pair.check(not a.has('tank'), 'it was exported')
     pair.equal(a.told('export home'), 0, 'exports of another pool')
@@ -122,7 +121,7 @@ def test_busy():
     a = Follower(both.a).imported('tank')
     a.write('status--LP', STATUS.format(a.device))
     a.write('export-tank', 'echo "pool is busy"; exit 1')
-    a.run('twinlog-pools', '--leave', expect=FAILED, says=['pool is busy'])
+    a.run('twinlog pools leave', expect=FAILED, says=['pool is busy'])
     pair.equal(both.a.get('role'), 'Primary', 'role')
 
 
@@ -131,18 +130,18 @@ def test_late_switchover():
     both = pair.Pair().create()
     a = Follower(both.a)
     a.write('twinlog-switchover', f'{pair.TWINLOG} "$@"; exit {pair.TIMED_OUT}')
-    a.run('twinlog-pools', '--leave', expect=DONE)
+    a.run('twinlog pools leave', expect=DONE)
     pair.equal(both.b.get('role'), 'Primary', 'role')
 
 
 def test_dry_run():
     both = pair.Pair().create()
     a = Follower(both.a)
-    a.run('twinlog-pools', '--follow', '--dry-run', expect=DONE,
+    a.run('twinlog pools follow', '--dry-run', expect=DONE,
           says=['dry run: ', 'share'])
     pair.check(not a.has('tank'), 'nothing is imported')
     a.imported('tank').write('status--LP', STATUS.format(a.device))
-    a.run('twinlog-pools', '--leave', '--dry-run', expect=DONE,
+    a.run('twinlog pools leave', '--dry-run', expect=DONE,
           says=['dry run: switching over'])
     pair.check(a.has('tank'), 'nothing is exported')
     pair.equal(both.a.get('role'), 'Primary', 'role')
@@ -183,10 +182,10 @@ def test_agent_exits():
                'a restart must not wait for a zpool that hangs')
     line = setting('twinlog-pools@.service', 'ExecStop')
     for old, new in (('$OPTIONS', '--share "a b"'), ('$$', '$'),
-                     ('twinlog-pools', 'printf [%s]')):
+                     ('twinlog pools', 'printf [%s]')):
         line = line.replace(old, new)
     for main, expected in (({}, ''),
-                           ({'MAINPID': '7'}, '[%i][--leave][--share][a b]')):
+                           ({'MAINPID': '7'}, '[leave][%i][--share][a b]')):
         result = pair.run(shlex.split(line),
                           env={'PATH': os.environ['PATH'], **main})
         pair.equal((result.returncode, result.stdout), (0, expected), str(main))

@@ -163,7 +163,7 @@ def test_pool_names():
                  'maintenance @', 'write-through @',
                  'write-through @ on', 'wait @ --for Primary --timeout 0',
                  'move @', 'failover @ --fenced', 'pools drain @',
-                 'takeover move @', 'forget-pool @ x', 'arbiter status @'):
+                 'forget-pool @ x', 'arbiter status @'):
         volume, pool, twin = (
             run(*(word.replace('@', name) for word in line.split()))
             for name in ('slog0', 'Tank 2.0', 'twin'))
@@ -192,14 +192,14 @@ def test_move_by_hand():
     site = Site(takeover='off').start()
     pair.wait_for(lambda: site.a.node.get('peer-version'), 'the peer reports')
     says(site.a, f'move slog0 --pool tank --search {site.shelf} --dry-run',
-         " twinlog move --take 'slog0'")
+         "/twinlog' move --take 'slog0'", "--pool='tank'")
     says(site.a, 'move slog0 --pool tank --other echo',
-         "'twinlog-move' --take --dry-run 'slog0'")
+         " move --take --dry-run 'slog0' --pool='tank'\n")
     # The other machine may not know which volume is meant.
     site.a.write(site.a.config, '# For the pool with GUID 7 (tank).\n'
                  + site.a.read(site.a.config))
     for name in ('tank', ''):
-        says(site.a, f'move --pool tank --dry-run {name}', "'tank' 'slog0'")
+        says(site.a, f'move --pool tank --dry-run {name}', "--take 'slog0'")
 
 
 def test_notify():

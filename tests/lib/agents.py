@@ -1,4 +1,4 @@
-"""Two machines with real nodes and `twinlog-pools --follow`, and stand-ins for
+"""Two machines with real nodes and `twinlog pools follow`, and stand-ins for
 ZFS, the disks, systemd and the kernel.
 
 Each machine has a directory that stands for its root (TWINLOG_SYSROOT), so a
@@ -113,16 +113,18 @@ class Machine:
                 'TWINLOG_SYSROOT': str(self.root),
                 'TWINLOG_COMMAND': f'{self.root}/bin/twinlog'}
 
-    def words(self, script, *options):
-        return [f'{pair.SOURCE}/scripts/twinlog-{script}', 'slog0', '--search',
-                self.site.shelf, *options]
+    def words(self, command, *options):
+        """COMMAND is one of twinlog, such as 'move' or 'pools leave'."""
+        if command not in ('acknowledge-loss', 'forget-pool'):
+            options = ('--search', self.site.shelf, *options)
+        return [f'{self.root}/bin/twinlog', *command.split(), 'slog0', *options]
 
-    def run(self, script, *options, expect=pair.DONE):
-        """What the script says."""
-        result = pair.run(self.words(script, *options), env=self.environment(),
+    def run(self, command, *options, expect=pair.DONE):
+        """What the command says."""
+        result = pair.run(self.words(command, *options), env=self.environment(),
                           timeout=4 * WAIT)
         pair.equal(result.returncode, expect,
-                   f'exit status of {script} {options}, {result.stderr}')
+                   f'exit status of {command} {options}, {result.stderr}')
         return result.stderr
 
     def verdict(self):
@@ -184,7 +186,7 @@ class Machine:
     def follow(self, *options, **variables):
         with open(self.root / 'said', 'a') as said:
             self.agent = subprocess.Popen(
-                self.words('pools', '--follow', *options),
+                self.words('pools follow', *options),
                 env=self.environment() | variables, stderr=said,
                 start_new_session=True, preexec_fn=pair.die_with_parent)
 

@@ -130,8 +130,6 @@ class Machine:
         self.log = self.root / 'log'
         self.log.touch()
         self.twinlog(f'exec {pair.TWINLOG} "$@"')
-        (self.root / 'bin/twinlog-move').symlink_to(
-            f'{pair.SOURCE}/scripts/twinlog-move')
         self.session = Session(files, {
             'PATH': f'{self.root}/bin:{os.defpath}', 'TMPDIR': self.root,
             'TWINLOG_SYSROOT': self.root}, nbdkit=self.log)

@@ -73,7 +73,7 @@ class Machine(agents.Machine):
             (self.root / 'starting').unlink()
         if (self.root / 'stopping').exists():
             if self.agent:
-                self.run('pools', '--leave')
+                self.run('pools leave')
                 self.stop_agent()
                 self.node.terminate()
             for name in ('active', 'stopping'):

@@ -28,11 +28,11 @@ case ${{0##*/}}\\ $1 in
   share\\ *) ;;
 esac
 '''
-# The command, called as `twinlog --control PATH COMMAND`.  A file
-# twinlog-COMMAND is run first.
+# The command, called as `twinlog COMMAND`.  A file twinlog-COMMAND is run
+# first.
 TWINLOG = '''#!/bin/sh
-[ ! -e "{directory}/twinlog-$3" ] || . "{directory}/twinlog-$3"
-case $3 in
+[ ! -e "{directory}/twinlog-$1" ] || . "{directory}/twinlog-$1"
+case $1 in
   attach) mkdir -p "$(dirname {device})" && : >>{device}; exit ;;
   detach) rm -f {device}; exit ;;
 esac
@@ -78,13 +78,13 @@ class Machine:
         return dict(pair.environment(), TWINLOG_SYSROOT=self.directory,
                     LD_PRELOAD=file_disks.preload(),
                     TWINLOG_COMMAND=os.path.join(programs, 'twinlog'),
-                    PATH=f'{programs}:{os.environ["PATH"]}')
+                    PATH=f'{programs}:{SCRIPTS}:{os.environ["PATH"]}')
 
     def run(self, script, *options, expect, says=()):
         """... and the last line that it says."""
         result = pair.run(
-            [os.path.join(SCRIPTS, script), self.node.volume, '--control',
-             self.node.control, '--share', 'share', *options],
+            [*script.split(), self.node.volume, '--control', self.node.control,
+             '--share', 'share', *options],
             env=self.environment())
         pair.equal(result.returncode, expect,
                    f'exit status of {script} {options}, {result.stderr}')

@@ -329,7 +329,7 @@ def test_rivals():
     active, standby = cluster.settle()
     command = 'twinlog check /etc/twinlog/slog0.conf'
     contains(active.run(command).stdout, ['# Pacemaker manages'], command)
-    for program in ('twinlog-failover', 'twinlog-move'):
+    for program in ('twinlog-failover', 'twinlog move'):
         refused = standby.run(f'{program} slog0', may_fail=True)
         equal(refused.returncode, pair.REFUSED, f'exit status of {program}')
         contains(refused.stderr, ['Pacemaker manages slog0'], program)

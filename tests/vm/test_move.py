@@ -1,5 +1,5 @@
 """The pool moves to the other machine and back, as planned, with
-scripts/twinlog-move: every file whose fsync returned is there.
+twinlog move: every file whose fsync returned is there.
 
 TWINLOG_MOVES: how many (2).
 """
@@ -13,7 +13,7 @@ from lib.vm import storage
 from lib.vm.machines import Lab
 
 MOVES = int(os.environ.get('TWINLOG_MOVES', '2'))
-MOVE = f'twinlog-move {storage.VOLUME} --pool tank --share ""' \
+MOVE = f'twinlog move {storage.VOLUME} --pool tank --share ""' \
     f' --search "{storage.SEARCH}"'
 
 
@@ -27,7 +27,7 @@ def move(lab, active, number):
     storage.end_writer(active)
     began = time.monotonic()
     said = active.text(f'{MOVE} 2>&1')
-    check('--take' in said, f'twinlog-move: {said}')
+    check('--take' in said, f'twinlog move: {said}')
     taker = lab.other(active)
     taker.run(f'{MOVE} --take 2>&1')
     took = time.monotonic() - began
@@ -48,7 +48,7 @@ def half_mounted(lab, active):
         said = taker.run(f'{MOVE} --take 2>&1', may_fail=True)
         last = said.output.splitlines()[-1]
         check(said.status == 6 and b'/srv/full' in last,
-              f'twinlog-move --take: {said.status}, {said.output}')
+              f'twinlog move --take: {said.status}, {said.output}')
         check(storage.nothing_is_lost(taker) > 0, 'the others are mounted')
     taker.run(f'rm /srv/full/file && {MOVE} --take 2>&1')
     taker.run('grep " /srv/full zfs " /proc/mounts')

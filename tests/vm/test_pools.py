@@ -51,7 +51,7 @@ def test_names():
     service = takeover.Service(site)
 
     service.begin(f'"{BLANK}" moves')
-    a.run('twinlog-move slog1')
+    a.run('twinlog move slog1')
     service.await_logged(b, TOOK_OVER)
     equal([takeover.pools(a), takeover.pools(b)],
           [{'tank': 'ONLINE'}, {BLANK: 'ONLINE'}], 'pools of a and b')
@@ -79,7 +79,7 @@ def test_without_fence():
           f' >{DROP_IN}/once.conf && systemctl daemon-reload')
     a.run(f'twinlog detach {VOLUME} --disconnect')
     a.wait(f'zpool status tank | grep twinlog-{VOLUME} | grep -v ONLINE')
-    a.run(f'twinlog-move {VOLUME} --pool tank')
+    a.run(f'twinlog move {VOLUME} --pool tank')
     service.await_logged(b, TOOK_OVER)
     service.active = b
     service.report()

@@ -72,7 +72,7 @@ def quota_is_survived(service):
     await_nfs(service, 'degraded')
     for _ in range(2):
         service.begin('a move without space')
-        service.active.run(f'twinlog-move {VOLUME}')
+        service.active.run(f'twinlog move {VOLUME}')
         service.moves()
         await_nfs(service, 'degraded')
         takeover.await_ready(service.active)
@@ -125,7 +125,7 @@ def full_pool_is_served(service):
         ' zfs create -o refreservation=$(($(zfs get -Hpo value available tank)'
         ' - 4000000)) tank/ballast && for n in 1 2 3; do'
         f' cp /dev/urandom {DATA}/fill$n; zpool sync; done')
-    service.active.run(f'twinlog-move {VOLUME}')
+    service.active.run(f'twinlog move {VOLUME}')
     service.active = service.standby
     takeover.await_service(service.active)
     in_new_mount(service.site, 'head -c 1 old && rm old')

@@ -56,7 +56,7 @@ def test_second():
 def pool_moves(service):
     service.begin('a move in write-through')
     switch(service.standby, 'on')
-    service.active.run(f'twinlog-move {VOLUME}')
+    service.active.run(f'twinlog move {VOLUME}')
     service.moves()
     service.await_write_through()
 

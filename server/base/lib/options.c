@@ -40,9 +40,6 @@ take (struct option_reader *reader, const struct option_spec *spec,
     if (!value || (!value[strspn (value, " \t\r\n")] && !spec->may_be_empty))
       return refuse (reader, "--%s needs a value: --%s %s", spec->name,
                      spec->name, spec->argument);
-    if (spec->once && *spec->value && strcmp (*spec->value, value) != 0)
-      return refuse (reader, "--%s is given twice: %s and %s", spec->name,
-                     *spec->value, value);
     if (spec->value)
       *spec->value = value;
   }

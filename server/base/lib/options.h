@@ -14,7 +14,6 @@ struct option_spec {
   const char **value;   /* unless NULL, gets the last value */
   bool *given;          /* unless NULL, is set */
   bool may_be_empty;
-  bool once; /* a second, different value is refused; needs VALUE */
 };
 
 struct option_reader {

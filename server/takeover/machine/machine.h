@@ -219,7 +219,7 @@ bool machine_detach (void);
 int machine_move_there (const char *flags, bool aloud);
 
 /* What an operator would type there for the second half; to be freed. */
-char *machine_line_to_take (const struct node_status *status);
+char *machine_line_to_take (void);
 
 /* ---- device.c: the volume as a block device ---- */
 

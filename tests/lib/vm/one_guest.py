@@ -290,7 +290,7 @@ class Pair:
                    ' twinlog config=$PWD/etc/twinlog/slog0.conf', 'node.log')
 
     def start_agent(self, name):
-        self.spawn(name, 'twinlog-pools slog0 --follow --search $PWD/disks',
+        self.spawn(name, 'twinlog pools follow slog0 --search $PWD/disks',
                    'said')
 
     def twinlog(self, name, words):

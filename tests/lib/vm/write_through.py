@@ -147,7 +147,7 @@ class Service(takeover.Service):
         return lost
 
     def acknowledge_loss(self, machine):
-        machine.run(f'twinlog failover {VOLUME} --acknowledge-loss')
+        machine.run(f'twinlog acknowledge-loss {VOLUME}')
         wait_for(lambda: not any(takeover.status(one)['log-loss']
                                  for one in self.site.nodes if one.is_on()),
                  'the loss leaves the status', SLOW / 8, 2)

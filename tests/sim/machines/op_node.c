@@ -247,7 +247,7 @@ machine_move_there (const char *flags, bool aloud)
 }
 
 char *
-machine_line_to_take (const struct node_status *status)
+machine_line_to_take (void)
 {
   return strdup ("twinlog move --take");
 }

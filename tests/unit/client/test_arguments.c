@@ -24,9 +24,6 @@ parse (const char *line)
   return arguments_parse (&arguments, argc, argv, error, sizeof error);
 }
 
-#define CHECK_EXPECTED                                                         \
-  "expected: twinlog check [VOLUME|FILE] [PARAMETER=VALUE ...] [--json] "      \
-  "[--parameters] [--quiet] [--services] [--prove-fence], without --control"
 #define TIMEOUT_ALLOWED                                                        \
   "expected seconds from 0 to 1000000, such as 30, 0.5 or 500ms"
 
@@ -48,18 +45,25 @@ static const struct {
     {"status -", "unknown option -; see twinlog --help"},
     {"status --=x", "unknown option --=x; see twinlog --help"},
     {"status --json=1", "--json takes no value"},
-    {"check x --control y", CHECK_EXPECTED},
+    {"check x --control y",
+     "check takes no --control; see twinlog check --help"},
     {"help explode", "unknown command \"explode\"; see twinlog --help"},
-    {"--fenced failover --notify",
-     "put --fenced after \"failover\"; see twinlog failover --help"},
+    {"--fenced failover --notify", "put --fenced after \"failover\""},
+    {"failover a --force", "--force needs --accept-loss"},
+    {"move a --timeout 0",
+     "--timeout 0: expected seconds from 1 to 999999, such as 30 or 2m"},
+    {"move a --pool ,", "--pool takes the name of a pool, not \",\""},
+    {"move a --pool b,/", "--pool takes the name of a pool, not \"b,/\""},
+    {"pools", "expected follow, leave, prepare or drain, then a volume; see "
+              "twinlog pools --help"},
     {"check x --force", "check takes no --force; see twinlog check --help"},
     {"status a --all", "--all lists every volume: name none, and leave out "
                        "--control and --watch"},
     {"status --all --watch", "--all lists every volume: name none, and leave "
                              "out --control and --watch"},
-    {"status --history", "--history needs --json, without --watch"},
+    {"status --history", "--history needs --json"},
     {"status --history --json --watch",
-     "--history needs --json, without --watch"},
+     "--history and --watch exclude each other"},
     {"status --force", "status takes no --force; see twinlog status --help"},
     {"create --fenced", "create takes no --fenced; see twinlog create --help"},
     {"demote --alone", "demote takes no --alone; see twinlog demote --help"},
@@ -154,6 +158,18 @@ START_TEST (test_options_anywhere)
 }
 END_TEST
 
+/* A unit's drop-in or a wrapper may override an option. */
+START_TEST (test_repeated_options)
+{
+  ck_assert_int_eq (parse ("--pool a --timeout 5 move v --pool b --timeout 7"),
+                    0);
+  ck_assert_uint_eq (arguments.timeout, 7000);
+  ck_assert_uint_eq (arguments.n_pools, 2);
+  ck_assert_str_eq (arguments.pools[0], "a");
+  ck_assert_str_eq (arguments.pools[1], "b");
+}
+END_TEST
+
 START_TEST (test_every_command)
 {
   static const struct {
@@ -222,6 +238,7 @@ main (void)
 
   tcase_add_loop_test (tcase, test_wrong_arguments, 0, UNIT_COUNT (wrong));
   tcase_add_test (tcase, test_options_anywhere);
+  tcase_add_test (tcase, test_repeated_options);
   tcase_add_test (tcase, test_every_command);
   tcase_add_test (tcase, test_timeout);
   tcase_add_test (tcase, test_help_wins);

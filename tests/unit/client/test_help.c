@@ -56,23 +56,10 @@ takes (const struct command *command, enum option option)
 {
   char line[128];
 
-  snprintf (line, sizeof line, "twinlog %s %s --%s%s", command->name,
-            strcmp (command->name, "wait") == 0 ? "--for=Primary --timeout=1"
-            : strcmp (command->name, "degrade") == 0 ? "--fenced"
-                                                     : "slog0",
+  snprintf (line, sizeof line, "twinlog %s --%s%s", command->name,
             option_name (option), option_table[option].argument ? "=1" : "");
   parse (line);
-  return !strstr (error, " takes no --") &&
-         !strstr (error, "without --control");
-}
-
-/* The first command from C on whose options are in the table. */
-static const struct command *
-tabled (const struct command *c)
-{
-  while (c->takes == TAKES_REST || c->takes == TAKES_COMMAND)
-    c++;
-  return c;
+  return !strstr (error, " takes no --");
 }
 
 static void
@@ -90,28 +77,22 @@ assert_fits (const char *text)
 START_TEST (all_fits_80_columns)
 {
   assert_fits (help (NULL));
-  for (const struct command *c = command_table; c->name; c = tabled (c + 1))
+  FOR_EACH_COMMAND (c)
     assert_fits (help (c));
 }
 END_TEST
 
 START_TEST (a_line_for_each_command)
 {
-  static const char *const titles[] = {
-      "\nEveryday commands:\n", "\nInspection:\n", "\nConfiguration:\n",
-      "\nRecovery:\n", "\nManual operation:\n"};
   const char *text = help (NULL), *line, *title;
   char name[32];
 
-  for (const struct command *c = command_table; c->name; c++) {
+  FOR_EACH_COMMAND (c) {
     ck_assert_ptr_null (c->options[COMMAND_OPTIONS - 1].help);
     snprintf (name, sizeof name, "\n  %s ", c->name);
     line = strstr (text, name);
-    if (c->group == GROUP_UNLISTED) {
-      ck_assert_ptr_null (line);
-      continue;
-    }
-    title = strstr (text, titles[c->group]);
+    snprintf (name, sizeof name, "\n%s:\n", c_group->title);
+    title = strstr (text, name);
     ck_assert_msg (title && line > title && line < strstr (title, "\n\n"), "%s",
                    c->name);
   }
@@ -138,8 +119,8 @@ START_TEST (each_command_shows_its_own_options)
     bool general = i == OPTION_HELP || i == OPTION_VERSION, used = general;
 
     ck_assert_int_eq (has (help (NULL), "", i), general || i == OPTION_CONTROL);
-    for (const struct command *c = command_table; c->name; c = tabled (c + 1)) {
-      bool own = !general && takes (c, i);
+    FOR_EACH_COMMAND (c) {
+      bool own = !general && c->takes != TAKES_COMMAND && takes (c, i);
 
       ck_assert_msg (has (help (c), "\n  ", i) == own &&
                          has (help (c), "", i) == own,
@@ -155,13 +136,13 @@ START_TEST (each_example_parses)
 {
   static const char title[] = "\nExample:\n";
 
-  for (const struct command *c = command_table; c->name; c = tabled (c + 1)) {
+  FOR_EACH_COMMAND (c) {
     const char *example = strstr (help (c), title);
 
     ck_assert_ptr_nonnull (example);
     ck_assert_msg (parse (example + strlen (title)) == 0, "%s: %s", c->name,
                    error);
-    ck_assert_ptr_eq (arguments.command, c);
+    ck_assert (arguments.command == c || c->takes == TAKES_COMMAND);
     if (strcmp (c->name, "size") == 0) { /* it parses its words later */
       struct size_wanted wanted;
 

@@ -93,12 +93,9 @@ parse (const char *one, const char *two, struct size_wanted *wanted,
   char *line[] = {"twinlog", "size", (char *)one, (char *)two, NULL};
   struct arguments arguments;
 
-  ck_assert_int_eq (arguments_parse (&arguments,
-                                     two   ? 4
-                                     : one ? 3
-                                           : 2,
-                                     line, error, 1024),
-                    0);
+  if (arguments_parse (&arguments, two ? 4 : 2 + !!one, line, error, 1024) ==
+      -1)
+    return -1;
   return size_parse (&arguments, wanted, error, 1024);
 }
 

@@ -36,7 +36,7 @@ offers 'failover forget-pool forget-peer' help f
 offers '' help move ''
 offers 'status seed' arbiter s
 offers 'follow leave prepare drain' pools ''
-offers '--accept-loss --acknowledge-loss' failover one --ac
+offers '--accept-loss' failover one --ac
 offers '--quiet' check --q
 offers '--pool' bench --po
 offers '--rounds' arbiter test one --r
@@ -72,7 +72,7 @@ done
 offers '' status r
 offers '' bench p
 
-program=twinlog-move
+program=twinlog-failover
 offers 'pond' p
 offers '--config --control' --con
 offers "$1" --config "$1"

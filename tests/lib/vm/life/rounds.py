@@ -117,7 +117,7 @@ class Life:
                 self.fail('move')
 
     def move_is_refused(self):
-        result = self.active.run(f'twinlog-move {VOLUME}', may_fail=True)
+        result = self.active.run(f'twinlog move {VOLUME}', may_fail=True)
         check(result.status != 0, f'a move to a standby in trouble: {result}')
         self.say('  a move is refused')
         self.is_served()
@@ -189,7 +189,7 @@ class Life:
         hangs.forget(machine)
 
     def move(self):
-        self.active.run(f'twinlog-move {VOLUME}')
+        self.active.run(f'twinlog move {VOLUME}')
         self.active = self.standby
         self.is_served()
 

@@ -132,8 +132,8 @@ END_TEST
 
 START_TEST (together)
 {
-  refuses ("--answer=127.0.0.1:5", "--json", "no other option");
-  refuses ("--answer=127.0.0.1:5", "slog0", "no other option");
+  refuses ("--answer=127.0.0.1:5", "--json", "exclude each other");
+  refuses ("--answer=127.0.0.1:5", "slog0", "no volume");
   refuses ("--uri=nbd://x", "slog0", "one target");
   refuses ("--uri=nbd://x", "--socket=/x", "one target");
   refuses ("--overwrite", NULL, "of what");
