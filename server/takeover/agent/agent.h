@@ -26,7 +26,7 @@ struct pool {
   uint64_t checked;      /* the serial for which zpool was asked ... */
   uint64_t checked_guid; /* ... and its answer, or 0 */
   bool listed;           /* by zpool, as imported with its log on the volume */
-  bool served;           /* by a worker of twinlog-pools --follow */
+  bool served;           /* by a worker of twinlog pools follow */
   bool export_hangs;
   int64_t registered_at; /* by the watcher, for F5; 0: never */
   bool log_removed;      /* an attempt has found that it is not the volume's */
@@ -83,7 +83,7 @@ struct agent {
   bool waits;         /* it has ended with TL_STEP_WAIT */
   char holder[256];   /* what keeps a pool busy */
   bool beside_survey; /* which may be changing the kernel's partitions */
-  bool must_drain;    /* --leave, whatever write-through= says */
+  bool must_drain;    /* pools leave, whatever write-through= says */
   char missing[MISSING_SIZE]; /* what is not served, for the last line */
   char failure[2048];         /* why a step failed */
   int failure_status;
@@ -133,7 +133,7 @@ void node_look_at_others (struct agent *a);
 /* Read PEER of the facts from the node's status. */
 void report_look (struct agent *a);
 
-/* Does twinlog-pools --follow report on this machine? */
+/* Does twinlog pools follow report on this machine? */
 bool own_agent_runs (const struct agent *a);
 
 /* Its report, and that of the peer's agent on this connection; or NO_REPORT. */
@@ -255,8 +255,8 @@ bool pool_record_import (struct agent *a, unsigned p);
  */
 bool pools_add_marked (struct agent *a);
 
-/* twinlog-failover --forget-pool, with its exit status; and whether that
- * command is waiting for pool P now.
+/* twinlog forget-pool, with its exit status; and whether that command is
+ * waiting for pool P now.
  */
 int goal_forget_pool (struct agent *a);
 bool pool_is_given_up (const struct agent *a, unsigned p);
@@ -266,7 +266,7 @@ bool pool_is_given_up (const struct agent *a, unsigned p);
  */
 void pools_note_open_logs (struct agent *a, const struct listing *listing);
 
-/* claims.c: add the pools that twinlog-pools --follow has stored.  If pools are
+/* claims.c: add the pools that twinlog pools follow has stored.  If pools are
  * named, add only their claims.
  */
 void claims_recall (struct agent *a);

@@ -1,4 +1,4 @@
-/* twinlog-pools --follow: rules T2 to T6 and T13 of twinlog-agent(7).
+/* twinlog pools follow: rules T2 to T6 and T13 of twinlog-agent(7).
  */
 #include "agent/loss.h"
 

@@ -1,4 +1,4 @@
-/* twinlog-pools --prepare, --leave and --drain: before a machine stops. */
+/* twinlog pools prepare, leave and drain: before a machine stops. */
 #include "agent/logs.h"
 
 #define LIST_LIMIT 10000 /* milliseconds */
@@ -206,7 +206,7 @@ leave_settle_logs (struct agent *a, enum tl_goal goal)
   return lock != -1 || a->options.leave;
 }
 
-/* Without the lock: --leave may hold it, and wait for the caller's unit. */
+/* Without the lock: pools leave may hold it, and wait for the caller's unit. */
 int
 goal_prepare (struct agent *a)
 {

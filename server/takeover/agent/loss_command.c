@@ -1,4 +1,4 @@
-/* twinlog-failover --accept-loss and --acknowledge-loss, on either machine. */
+/* twinlog failover --accept-loss and acknowledge-loss, on either machine. */
 #include "agent/loss.h"
 
 #include <string.h>

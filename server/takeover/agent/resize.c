@@ -1,12 +1,12 @@
 /* A node takes a new size= only if the volume is drained: rule W11 of
- * twinlog-views(7).  So twinlog-pools --leave requests write-through, while
+ * twinlog-views(7).  So twinlog pools leave requests write-through, while
  * there are still two copies.  The request ends with that command.
  */
 #include "agent/watcher.h"
 
 /* Milliseconds. */
 #define DRAIN_LIMIT 90000
-#define LINGER 15000 /* from the end of --leave to the end of the node */
+#define LINGER 15000 /* from the end of pools leave to the end of the node */
 
 /* Can the primary's agent answer the request, and has it yet to do so? */
 static bool

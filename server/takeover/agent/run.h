@@ -6,8 +6,8 @@
 
 #define PARTLY 6 /* exit status: the pools are served, but not as a whole */
 
-/* Run the command of OPTIONS, after machine_open; its exit status.  With
- * --follow it returns only if it cannot start.
+/* Run the command of OPTIONS, after machine_open; its exit status.  For
+ * `pools follow` it returns only if it cannot start.
  */
 int agent_run (const struct options *options);
 

@@ -2,7 +2,7 @@
 #include "agent/watcher.h"
 
 /* Milliseconds. */
-#define LEFT_FOR 5000 /* systemd ends the agent after --leave */
+#define LEFT_FOR 5000 /* systemd ends the agent after pools leave */
 #define SEEK_EVERY 5000
 
 /* ---- Stops ---- */
@@ -18,7 +18,7 @@ stop_recall (const struct agent *a)
   services_note (a, RECORD_LEAVING, false);
 }
 
-/* An agent that outlives --leave was not being stopped. */
+/* An agent that outlives pools leave was not being stopped. */
 void
 stop_look (struct watcher *w)
 {

@@ -11,12 +11,12 @@
 
 /* Who asks. */
 enum tl_goal {
-  TL_GOAL_WATCH,    /* twinlog-pools --follow: each second, without the lock */
+  TL_GOAL_WATCH,    /* twinlog pools follow: each second, without the lock */
   TL_GOAL_FOLLOW,   /* ... and its worker, which serves the pools */
   TL_GOAL_FAILOVER, /* twinlog-failover */
-  TL_GOAL_TAKE,     /* twinlog-move --take */
-  TL_GOAL_MOVE,     /* twinlog-move */
-  TL_GOAL_LEAVE,    /* twinlog-pools --leave */
+  TL_GOAL_TAKE,     /* twinlog move --take */
+  TL_GOAL_MOVE,     /* twinlog move */
+  TL_GOAL_LEAVE,    /* twinlog pools leave */
   TL_GOAL_SENTINEL, /* U6 and U7: TL_STEP_WAIT disarms the watchdog */
   TL_GOAL_REFENCE,  /* F9, for the leaves that are FOUND */
 };
@@ -134,9 +134,9 @@ struct tl_task {
   enum tl_power power;
   bool dry_run;
   bool forced;       /* --force */
-  bool needs_agent;  /* no operator will run twinlog-move --take on the peer */
+  bool needs_agent;  /* no operator will run twinlog move --take on the peer */
   bool grace;        /* --grace was given */
-  bool accepts_loss; /* --accept-loss; for --follow, on-log-loss=accept */
+  bool accepts_loss; /* --accept-loss; for pools follow, on-log-loss=accept */
   bool named;        /* the pools are those of --pool, whatever their log is */
 };
 

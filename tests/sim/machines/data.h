@@ -302,7 +302,7 @@ struct machines {
   enum tl_write_through_mode mode;
   bool accepts_loss;   /* on-log-loss=accept */
   bool consent;        /* an operator has given --accept-loss in this round */
-  bool acknowledges;   /* ... or --acknowledge-loss */
+  bool acknowledges;   /* ... or acknowledge-loss */
   bool unacknowledged; /* files were lost, and no operator has noticed */
   unsigned slogs;      /* the last id */
 

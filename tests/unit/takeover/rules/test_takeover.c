@@ -391,7 +391,7 @@ START_TEST (dry_runs)
 }
 END_TEST
 
-/* ---- twinlog-move, and twinlog-pools --leave ---- */
+/* ---- twinlog move, and twinlog pools leave ---- */
 
 static void
 begin_giving (enum tl_goal goal, struct tl_node_facts node)
