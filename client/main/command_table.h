@@ -65,7 +65,7 @@ extern const struct command daily_commands[]; /* the first group */
 #define FOR_EACH_COMMAND(c)                                                    \
   for (const struct command_group *c##_group = command_groups;                 \
        c##_group->title; c##_group++)                                          \
-    for (const struct command *c = c##_group->commands; c->name; c++)
+    for (const struct command *(c) = c##_group->commands; (c)->name; (c)++)
 
 #define JSON_OPTION {OPTION_JSON, .help = "print JSON, for programs"}
 #define CONFIG_OPTION                                                          \
