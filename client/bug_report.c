@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "names.h"
+#include "lib/cleanup.h"
 #include "lib/exit.h"
 #include "file/file.h"
 #include "lib/host.h"
@@ -76,12 +77,11 @@ learn_line (void *opaque, const char *key, const char *value, unsigned number,
             char *error, size_t error_size)
 {
   const struct report *report = opaque;
-  char *line;
+  AUTO_FREE char *line = NULL;
 
   if (asprintf (&line, "%s=%s", key, value) == -1)
     return -1;
   redact_learn (report->secrets, line, false);
-  free (line);
   return 0;
 }
 
@@ -148,7 +148,7 @@ spare_names (json_t *secrets, const struct volume *volume)
 static void
 learn_files (struct report *report)
 {
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {};
 
   volume_each_file (host_path (TL_CONFIG_DIRECTORY), "", ".conf", learn_file,
                     report);
@@ -160,7 +160,6 @@ learn_files (struct report *report)
       learn_file (report, list.all[i].file, NULL);
   for (size_t i = 0; i < list.n; i++)
     spare_names (report->secrets, &list.all[i]);
-  volume_list_clear (&list);
 }
 
 static void

@@ -1,6 +1,7 @@
 #include "by_hand.h"
 #include "arguments.h"
 #include "commands.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "status/read.h"
 #include "lib/host.h"
@@ -9,20 +10,16 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <unistd.h>
 
 #define REPORT_WAIT 2000 /* milliseconds for the agent to notice an export */
 
 static bool
 is_locked (const char *volume)
 {
-  int fd = open (host_path ("/run/twinlog-%s." VOLUME_LOCK, volume),
-                 O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-  bool locked = fd != -1 && flock (fd, LOCK_SH | LOCK_NB) == -1;
+  AUTO_CLOSE int fd = open (host_path ("/run/twinlog-%s." VOLUME_LOCK, volume),
+                            O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 
-  if (fd != -1)
-    close (fd);
-  return locked;
+  return fd != -1 && flock (fd, LOCK_SH | LOCK_NB) == -1;
 }
 
 static void
@@ -68,7 +65,8 @@ by_hand_check (enum tl_manual command, const char *volume,
   const char *control = arguments->value[OPTION_CONTROL];
   int64_t until = clock_milliseconds () + REPORT_WAIT;
   struct tl_manual_facts facts = {0};
-  json_t *node, *later;
+  json_auto_t *node = NULL;
+  json_t *later;
   char error[1024];
   int status = status_ask (control, volume, NULL, CONTROL_ASK_TIMEOUT, &node,
                            error, sizeof error);
@@ -90,11 +88,8 @@ by_hand_check (enum tl_manual command, const char *volume,
     learn (&facts, node);
     wake_for_node (control, volume, WAKE_PATIENCE);
   }
-  status = tl_manual_is_refused (command, &facts)
-               ? refuse (command, &facts, node)
-               : TL_DONE;
-  json_decref (node);
-  return status;
+  return tl_manual_is_refused (command, &facts) ? refuse (command, &facts, node)
+                                                : TL_DONE;
 }
 
 int

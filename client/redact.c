@@ -2,6 +2,7 @@
 #include "config/table.h"
 #include "file/file.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/line.h"
 
 #include <ctype.h>
@@ -242,7 +243,7 @@ json_key_length (const char *line)
 static void
 write_line (json_t *secrets, const char *line, enum redact_text kind, FILE *out)
 {
-  bool *hidden = allocate (strlen (line), sizeof *hidden);
+  AUTO_FREE bool *hidden = allocate (strlen (line), sizeof *hidden);
   const char *command = find_command (line, true), *word;
   size_t key = kind == REDACT_STATUS ? json_key_length (line) : 0;
   json_t *everywhere;
@@ -254,17 +255,15 @@ write_line (json_t *secrets, const char *line, enum redact_text kind, FILE *out)
       mark_word (line + key, word, hidden + key);
   mark_patterns (line, hidden);
   for (size_t i = 0, end; line[i]; i = end) {
-    char *part;
+    AUTO_FREE char *part = NULL;
 
     for (end = i + 1; line[end] && hidden[end] == hidden[i];)
       end++;
     part = allocated (strndup (line + i, end - i));
     tl_one_line (part);
     fputs (hidden[i] ? HIDDEN : part, out);
-    free (part);
   }
   fputc ('\n', out);
-  free (hidden);
 }
 
 void
@@ -283,18 +282,15 @@ is_accepted (const char *line)
 {
   static const struct tl_host host = {.absolute_path = tl_path_absolute};
   const char *rest = line + strcspn (line, BLANKS "=:");
-  struct tl_parameters parameters;
+  AUTO (tl_parameters_clear) struct tl_parameters parameters = {};
   char key[160], error[1024];
-  bool accepted;
 
   snprintf (key, sizeof key, "%.*s", (int)strcspn (line, BLANKS "=:@"), line);
   rest += strspn (rest, BLANKS);
   tl_parameters_init (&parameters, &host);
-  accepted = (*rest == '=' || *rest == ':') &&
-             tl_parameters_line (&parameters, "file", key, rest + 1, 1, error,
-                                 sizeof error) == 0;
-  tl_parameters_clear (&parameters);
-  return accepted;
+  return (*rest == '=' || *rest == ':') &&
+         tl_parameters_line (&parameters, "file", key, rest + 1, 1, error,
+                             sizeof error) == 0;
 }
 
 /* A misspelled key or a wrapped line may have a command too. */

@@ -48,22 +48,19 @@ command_verify (const struct arguments *arguments)
 {
   char error[1024];
   struct volume_status is;
-  json_t *node;
   int status = command_plain (arguments);
 
   while (status == TL_DONE) {
+    json_auto_t *node = NULL;
+
     status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, error,
                                  sizeof error);
     if (status != TL_DONE)
       return command_complain (status, "%s", error);
     is = volume_status_of (node);
-    if (!is.verify.active) {
-      status = conclude (&is);
-      json_decref (node);
-      break;
-    }
+    if (!is.verify.active)
+      return conclude (&is);
     progress (&is);
-    json_decref (node);
     poll (NULL, 0, INTERVAL);
   }
   return status;

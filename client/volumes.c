@@ -2,6 +2,7 @@
 #include "commands.h"
 #include "query/control.h"
 
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 #include "lib/exit.h"
 
@@ -13,8 +14,7 @@
 int
 volumes_find (json_t **volumes, char *error, size_t error_size)
 {
-  struct volume_list list;
-  int status = TL_DONE;
+  AUTO (volume_list_clear) struct volume_list list = {};
 
   volume_list (&list, NULL);
   *volumes = json_array ();
@@ -24,9 +24,8 @@ volumes_find (json_t **volumes, char *error, size_t error_size)
                              json_pack ("{s:s, s:s}", "name", list.all[i].name,
                                         "control", list.all[i].control));
   if (json_array_size (*volumes) == 0)
-    status = volume_none (&list, error, error_size);
-  volume_list_clear (&list);
-  return status;
+    return volume_none (&list, error, error_size);
+  return TL_DONE;
 }
 
 /* Belongs to its thread until that is joined. */
@@ -63,7 +62,7 @@ volumes_ask (const json_t *volumes, const struct status_question *question,
              json_t *nodes)
 {
   size_t n = json_array_size (volumes);
-  struct asking *all = calloc (n + 1, sizeof *all);
+  AUTO_FREE struct asking *all = calloc (n + 1, sizeof *all);
   int status = TL_DONE;
 
   if (!all)
@@ -83,6 +82,5 @@ volumes_ask (const json_t *volumes, const struct status_question *question,
       status = all[i].status;
     json_array_append_new (nodes, all[i].node);
   }
-  free (all);
   return status;
 }

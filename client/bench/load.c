@@ -1,5 +1,6 @@
 #include "bench/bench.h"
 #include "bench/worker.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/say.h"
 
@@ -61,7 +62,7 @@ static size_t
 read_content (const char *path, char *error, size_t error_size)
 {
   char why[TL_WHY] = "the file is empty";
-  FILE *file = tl_file_stream (path, TL_FILE_ANY, why);
+  AUTO_FCLOSE FILE *file = tl_file_stream (path, TL_FILE_ANY, why);
   size_t n = file ? fread (arena, 1, ARENA, file) : 0;
 
   if (!file || ferror (file))
@@ -69,8 +70,6 @@ read_content (const char *path, char *error, size_t error_size)
   if (n == 0)
     snprintf (error, error_size, "cannot read %s: %s", path,
               file && ferror (file) ? strerror (errno) : why);
-  if (file)
-    fclose (file);
   return n;
 }
 
@@ -175,7 +174,7 @@ run_once (const struct bench_target *target, int64_t duration,
           struct bench_row *row, char *error, size_t error_size)
 {
   struct load load = {.row = row, .size = target->size, .arena = arena};
-  struct worker *workers = calloc (row->connections, sizeof *workers);
+  AUTO_FREE struct worker *workers = calloc (row->connections, sizeof *workers);
   unsigned connected = 0;
   int status = TL_DONE;
 
@@ -205,7 +204,6 @@ run_once (const struct bench_target *target, int64_t duration,
       nbd_shutdown (workers[i].nbd, 0);
     nbd_close (workers[i].nbd);
   }
-  free (workers);
   return status;
 }
 

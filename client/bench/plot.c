@@ -1,5 +1,6 @@
 /* The picture, drawn by gnuplot. */
 #include "bench/report.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 
@@ -106,23 +107,19 @@ static bool
 draw (int script, const char *path)
 {
   char name[32], why[TL_WHY];
+  AUTO (run_clear)
   struct run run = {.argv = (const char *[]){"gnuplot", name, NULL},
                     .stderr_apart = true,
                     .keep_fd = script};
-  int picture = -1;
-  bool drawn;
+  AUTO_CLOSE int picture = -1;
 
   snprintf (name, sizeof name, "/proc/self/fd/%d", script);
   if (run_one (&run) == 0)
     picture = tl_file_open (path, O_WRONLY | O_CREAT, TL_FILE_ANY, why);
   fputs (run.errors, stderr);
-  drawn = picture != -1 &&
-          (ftruncate (picture, 0) == 0 || errno == EINVAL) && /* a pipe */
-          dprintf (picture, "%s", run.output) >= 0;
-  if (picture != -1)
-    close (picture);
-  run_clear (&run);
-  return drawn;
+  return picture != -1 &&
+         (ftruncate (picture, 0) == 0 || errno == EINVAL) && /* a pipe */
+         dprintf (picture, "%s", run.output) >= 0;
 }
 
 int

@@ -1,6 +1,7 @@
 #include "bench/pool.h"
 #include "bench/report.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/say.h"
 
 #include <jansson.h>
@@ -107,8 +108,9 @@ load_object (const struct gain_load *load, unsigned cpus)
 static void
 print_json (const struct pool_result *r)
 {
-  json_t *loads = json_array (), *all;
-  char *sentence;
+  json_t *loads = json_array ();
+  json_auto_t *all = NULL;
+  AUTO_FREE char *sentence = NULL;
   size_t length;
   FILE *stream = allocated (open_memstream (&sentence, &length));
 
@@ -121,8 +123,6 @@ print_json (const struct pool_result *r)
                               loads, "worthwhile", is_worthwhile (r),
                               "sentence", sentence));
   json_dumpf (all, stdout, JSON_INDENT (2) | JSON_REAL_PRECISION (6));
-  json_decref (all);
-  free (sentence);
 }
 
 int

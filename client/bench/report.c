@@ -1,6 +1,7 @@
 #include "bench/report.h"
 #include "bench/limit.h"
 
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 
 #include <jansson.h>
@@ -36,7 +37,7 @@ report_size (const struct bench_row *row, char *text)
 static void
 model_of (char *text, size_t size)
 {
-  FILE *file = fopen ("/proc/cpuinfo", "r");
+  AUTO_FCLOSE FILE *file = fopen ("/proc/cpuinfo", "r");
   char line[256];
 
   snprintf (text, size, "unknown");
@@ -46,8 +47,6 @@ model_of (char *text, size_t size)
       snprintf (text, size, "%s", strchr (line, ':') + 2);
       break;
     }
-  if (file)
-    fclose (file);
 }
 
 static void
@@ -218,12 +217,11 @@ row_object (const struct bench_result *result, const struct bench_row *row)
 static json_t *
 link_object (const struct bench_link *link)
 {
-  json_t *pings = json_array ();
+  json_t *pings;
 
-  if (!link->n) {
-    json_decref (pings);
+  if (!link->n)
     return json_null ();
-  }
+  pings = json_array ();
   for (unsigned i = 0; i < link->n; i++)
     json_array_append_new (
         pings, json_pack ("{s:I, s:f, s:f, s:o}", "size",

@@ -25,7 +25,7 @@ static int
 check_node (const struct arguments *arguments, struct bench_target *target,
             char *path, char *error, size_t error_size)
 {
-  json_t *node;
+  json_auto_t *node = NULL;
   int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, error,
                                    error_size);
 
@@ -43,7 +43,6 @@ check_node (const struct arguments *arguments, struct bench_target *target,
   control_nbd_socket (node, arguments->value[OPTION_SOCKET], path);
   target->rdma = json_string_length (json_object_get (
                      json_object_get (node, "rdma"), "device")) > 0;
-  json_decref (node);
   return status;
 }
 

@@ -39,13 +39,12 @@ static void
 flush_directory (const char *path, int (*flush) (int fd))
 {
   char why[TL_WHY];
-  int directory = tl_file_directory (path, why);
+  AUTO_CLOSE int directory = tl_file_directory (path, why);
 
   if (directory == -1 && errno == ENOENT)
     return;
   if (directory == -1 || flush (directory) == -1)
     GIVE_UP (TL_FAILED, "cannot flush the directory of %s: %m", path);
-  close (directory);
 }
 
 void
@@ -83,7 +82,7 @@ void
 setup_delete (const char *stem, const char *pattern)
 {
   char whole[3 * PATH_MAX], *end = whole;
-  glob_t found = {0};
+  AUTO (globfree) glob_t found = {0};
 
   for (size_t i = 0; stem[i] && i < PATH_MAX; i++) {
     if (strchr ("*?[]{},\\", stem[i]))
@@ -102,7 +101,6 @@ setup_delete (const char *stem, const char *pattern)
     else if (errno != ENOENT)
       GIVE_UP (TL_FAILED, "cannot delete %s: %m", path);
   }
-  globfree (&found);
 }
 
 /* ---- Commands ---- */

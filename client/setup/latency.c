@@ -16,10 +16,9 @@
 static bool
 has_device (void)
 {
-  int fd = open (host_path (TL_CPU_LATENCY_PATH), O_WRONLY | O_CLOEXEC);
+  AUTO_CLOSE int fd =
+      open (host_path (TL_CPU_LATENCY_PATH), O_WRONLY | O_CLOEXEC);
 
-  if (fd != -1)
-    close (fd);
   return fd != -1;
 }
 

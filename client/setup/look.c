@@ -56,10 +56,9 @@ has_stranger (struct setup_job *job, const json_t *owners)
 static enum tl_setup_arbiter
 look_at_disks (struct setup_job *job)
 {
-  enum tl_setup_arbiter found = TL_SETUP_ARBITER_UNKNOWN;
-  struct run run = setup_ask_disks (job, "status", "--json");
-  json_t *status = json_loads (run.output, 0, NULL), *disk;
-  json_t *disks = json_object_get (status, "disks");
+  AUTO (run_clear) struct run run = setup_ask_disks (job, "status", "--json");
+  json_auto_t *status = json_loads (run.output, 0, NULL);
+  json_t *disks = json_object_get (status, "disks"), *disk;
   size_t i, blank = 0;
 
   json_array_foreach (disks, i, disk)
@@ -67,16 +66,14 @@ look_at_disks (struct setup_job *job)
   if (blank > 0 && json_is_null (json_object_get (status, "record"))) {
     run_clear (&run);
     run = setup_ask_disks (job, "init", "--dry-run");
-    if (run.status == 0)
-      found = TL_SETUP_ARBITER_BLANK;
-  } else if (status && run.status == 0 &&
-             !has_stranger (job, json_object_get (status, "sides")))
-    found = json_is_null (json_object_get (status, "record"))
-                ? TL_SETUP_ARBITER_EMPTY
-                : TL_SETUP_ARBITER_RECORD;
-  json_decref (status);
-  run_clear (&run);
-  return found;
+    return run.status == 0 ? TL_SETUP_ARBITER_BLANK : TL_SETUP_ARBITER_UNKNOWN;
+  }
+  if (!status || run.status != 0 ||
+      has_stranger (job, json_object_get (status, "sides")))
+    return TL_SETUP_ARBITER_UNKNOWN;
+  return json_is_null (json_object_get (status, "record"))
+             ? TL_SETUP_ARBITER_EMPTY
+             : TL_SETUP_ARBITER_RECORD;
 }
 
 static enum tl_setup_arbiter
@@ -103,22 +100,19 @@ static enum tl_fact
 has_label (const char *volume)
 {
   char device[PATH_MAX], why[DISK_WHY];
-  struct scan scan;
-  unsigned n;
+  AUTO (scan_clear) struct scan scan = {};
 
   snprintf (device, sizeof device, "%s", host_path (SETUP_DEVICE, volume));
   if (access (device, F_OK) == -1 ||
       !scan_log (device, SETUP_LIMIT, &scan, why))
     return TL_UNKNOWN;
-  n = scan.n;
-  scan_clear (&scan);
-  return n ? TL_YES : TL_NO;
+  return scan.n ? TL_YES : TL_NO;
 }
 
 void
 setup_look_at_node (struct setup_job *job)
 {
-  json_t *status =
+  json_auto_t *status =
       status_of (job->parameters.config.control, job->volume, NULL);
   struct tl_setup_facts *f = &job->facts;
   struct tl_node_facts node = {0};
@@ -134,7 +128,6 @@ setup_look_at_node (struct setup_job *job)
              !node.peer_reads_spool;
   f->labelled =
       f->primary && f->logged == TL_NO ? has_label (job->volume) : TL_UNKNOWN;
-  json_decref (status);
 }
 
 void

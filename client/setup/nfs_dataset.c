@@ -29,16 +29,14 @@ state_of (const struct setup_job *job)
                             .columns = "name,mounted,mountpoint",
                             .alone = true,
                             .limit = SETUP_LIMIT};
-  struct zfs_table table = zfs_table_read (&query, 3);
+  AUTO (zfs_table_clear) struct zfs_table table = zfs_table_read (&query, 3);
   char **row = table.status == 0 && table.n > 0 ? table.rows[0] : NULL;
-  enum state state = ABSENT;
 
-  if (row && strcmp (row[0], query.dataset) == 0)
-    state = strcmp (row[1], "yes") == 0 && strcmp (row[2], SETUP_NFS_STATE) == 0
-                ? MOUNTED
-                : OTHER;
-  zfs_table_clear (&table);
-  return state;
+  if (!row || strcmp (row[0], query.dataset) != 0)
+    return ABSENT;
+  return strcmp (row[1], "yes") == 0 && strcmp (row[2], SETUP_NFS_STATE) == 0
+             ? MOUNTED
+             : OTHER;
 }
 
 void

@@ -51,7 +51,7 @@ void
 setup_look_at_pool (struct setup_job *job)
 {
   struct tl_setup_facts *f = &job->facts;
-  struct listing listing;
+  AUTO (listing_clear) struct listing listing = {};
   bool told = listing_with_guids (SETUP_LIMIT, &listing);
 
   f->imported = f->logged = f->other_log = f->taken = told ? TL_NO : TL_UNKNOWN;
@@ -60,7 +60,6 @@ setup_look_at_pool (struct setup_job *job)
       f->imported = TL_YES;
   for (unsigned i = 0; i < listing.n; i++)
     look_at_leaf (job, &listing.leaves[i]);
-  listing_clear (&listing);
 }
 
 static void
@@ -92,14 +91,12 @@ identify_imported (struct setup_job *job)
 static bool
 compares_sectors (void)
 {
+  AUTO (run_clear)
   struct run run = {.argv = WORDS ("zpool", "version"),
                     .limit = SETUP_LIMIT,
                     .stderr_apart = true};
-  bool compares =
-      run_one (&run) == 0 && strverscmp (run.output, "zfs-2.2.4") >= 0;
 
-  run_clear (&run);
-  return compares;
+  return run_one (&run) == 0 && strverscmp (run.output, "zfs-2.2.4") >= 0;
 }
 
 /* By the head of a file of setup, or else by the agent's record.  0: none. */
@@ -109,7 +106,7 @@ pool_of_volume (const char *volume)
   uint64_t guid = lines_pool (volume_file (NULL, volume))
                       ?: lines_pool (host_path (SETUP_UNDO, volume))
                       ?: lines_pool (host_path (SERVE_PENDING, volume));
-  struct pools_file known;
+  AUTO (pools_file_clear) struct pools_file known = {};
 
   if (guid)
     return guid;
@@ -117,9 +114,7 @@ pool_of_volume (const char *volume)
   if (known.n > 1)
     GIVE_UP (TL_USAGE, "the volume %s has several pools; name one of them",
              volume);
-  guid = known.n ? known.pools[0].guid : 0;
-  pools_file_clear (&known);
-  return guid;
+  return known.n ? known.pools[0].guid : 0;
 }
 
 /* For a POOL that is on no disk. */
@@ -197,8 +192,8 @@ setup_find_pool (struct setup_job *job)
 const struct disk *
 setup_read_keys (struct labelled *pool, struct reservation_keys keys)
 {
-  enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use);
+  AUTO_FREE enum tl_result *results = allocate (pool->n, sizeof *results);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
   const struct disk *silent = NULL;
 
   for (unsigned i = 0; i < pool->n; i++)
@@ -207,8 +202,6 @@ setup_read_keys (struct labelled *pool, struct reservation_keys keys)
   for (unsigned i = 0; i < pool->n; i++)
     if (use[i] && !pool->leaves[i].offline && !pool->leaves[i].read)
       silent = &pool->disks[i];
-  free (results);
-  free (use);
   return silent;
 }
 
@@ -268,7 +261,7 @@ is_listed (const struct listing *all, const char *pool, uint64_t guid)
 void
 setup_add_spares (struct setup_job *job, struct reservation_keys keys)
 {
-  struct listing all;
+  AUTO (listing_clear) struct listing all = {};
 
   listing_with_guids (SETUP_LIMIT, &all);
   for (unsigned p = 0; p < job->scan.n; p++) {
@@ -285,5 +278,4 @@ setup_add_spares (struct setup_job *job, struct reservation_keys keys)
         add_once (job->disks, loose, i);
   }
   job->sought_spares = true;
-  listing_clear (&all);
 }

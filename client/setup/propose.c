@@ -29,16 +29,13 @@ match_pool (void *opaque, const char *file, const char *volume)
 static bool
 is_unused (const char *volume)
 {
-  struct volume_list list;
-  bool unused;
+  AUTO (volume_list_clear) struct volume_list list = {};
 
   volume_list (&list, volume);
   if (list.doubt[0])
     GIVE_UP (TL_FAILED, "%s", list.doubt);
-  unused = list.n == 0 && !setup_exists (volume_file (NULL, volume)) &&
-           !setup_exists (host_path ("/var/lib/twinlog/%s.state", volume));
-  volume_list_clear (&list);
-  return unused;
+  return list.n == 0 && !setup_exists (volume_file (NULL, volume)) &&
+         !setup_exists (host_path ("/var/lib/twinlog/%s.state", volume));
 }
 
 static void

@@ -9,6 +9,7 @@
 
 #include "machine/disks/disks.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/line.h"
 #include "lib/run.h"

@@ -50,13 +50,12 @@ peek_unused (const char *const *argv)
 static uint64_t
 unused_size (const char *path)
 {
+  AUTO (run_clear)
   struct run run = {.argv = WORDS ("peek", path),
                     .function = peek_unused,
                     .limit = SETUP_LIMIT};
-  uint64_t size = run_one (&run) == 0 ? strtoull (run.output, NULL, 10) : 0;
 
-  run_clear (&run);
-  return size;
+  return run_one (&run) == 0 ? strtoull (run.output, NULL, 10) : 0;
 }
 
 /* By the rules of udev and of kpartx. */
@@ -172,7 +171,7 @@ offer_auxiliary (const char *pool, const glob_t *names)
   static const char *const kinds[] = {[VDEV_LOG] = "The old log device",
                                       [VDEV_CACHE] = "A cache device",
                                       [VDEV_SPARE] = "A spare"};
-  struct listing all;
+  AUTO (listing_clear) struct listing all = {};
   unsigned n = 0;
 
   listing_with_guids (SETUP_LIMIT, &all);
@@ -190,7 +189,6 @@ offer_auxiliary (const char *pool, const glob_t *names)
     print_parameter (path);
     n++;
   }
-  listing_clear (&all);
   return n;
 }
 
@@ -270,7 +268,7 @@ offer_gaps (const struct labelled *pool)
 static void
 refuse_with_offers (const struct setup_job *job)
 {
-  glob_t names = {0};
+  AUTO (globfree) glob_t names = {0};
   unsigned n;
 
   list_names (job->search ?: "/dev/disk/by-id", &names);
@@ -282,7 +280,6 @@ refuse_with_offers (const struct setup_job *job)
     n += offer_gaps (job->disks);
   else
     puts ("To look for free space on the pool's disks, install fdisk.\n");
-  globfree (&names);
   GIVE_UP (
       TL_FAILED,
       "no disk of %s has a blank partition 9 for the arbiter; %s, or add "

@@ -15,14 +15,13 @@ undo_arbiter_fails (const struct undo *u)
 {
   struct setup_job *job = u->job;
   const struct tl_node_config *config = &job->parameters.config;
-  struct run run;
+  AUTO (run_clear) struct run run = {};
 
   if (!config->arbiter_disks)
     return check_arbiter_record (config, job->arbiter_problem) == TL_UNKNOWN;
   if (job->fenced && (u->facts.primary || u->facts.logged != TL_YES))
     return false;
   run = setup_ask_disks (job, "status", "--json");
-  run_clear (&run);
   return run.status > 1; /* 1: one of three disks has failed */
 }
 
@@ -72,9 +71,9 @@ static void
 erase_disks (const struct undo *u)
 {
   struct setup_job *job = u->job;
-  struct run run = setup_ask_disks (job, "status", "--json");
-  json_t *status = json_loads (run.output, 0, NULL), *disk;
-  json_t *disks = json_object_get (status, "disks");
+  AUTO (run_clear) struct run run = setup_ask_disks (job, "status", "--json");
+  json_auto_t *status = json_loads (run.output, 0, NULL);
+  json_t *disks = json_object_get (status, "disks"), *disk;
   bool own = is_own (u, string_in (status, "record"));
   size_t i, left = 0;
 
@@ -97,8 +96,6 @@ erase_disks (const struct undo *u)
     GIVE_UP (TL_FAILED, STOPPED
              "with those disks the peer could still take over; repair "
              "them, or add --fenced if they or the peer will never return");
-  json_decref (status);
-  run_clear (&run);
 }
 
 /* ---- A command gets a last view, of this node alone and without a mark ----

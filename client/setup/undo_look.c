@@ -69,7 +69,7 @@ look_at_labels (struct undo *u)
 static bool
 knows_other_pool (const struct setup_job *job)
 {
-  struct pools_file file;
+  AUTO (pools_file_clear) struct pools_file file = {};
   bool other = false;
 
   pools_file_read (job->volume, TL_FILE_ANY, &file);
@@ -80,7 +80,6 @@ knows_other_pool (const struct setup_job *job)
              host_path (POOLS_FILE, job->volume), job->volume);
   for (unsigned i = 0; i < file.n; i++)
     other |= file.pools[i].guid != job->guid;
-  pools_file_clear (&file);
   return other;
 }
 
@@ -147,7 +146,7 @@ look_at_keys (struct undo *u)
   const struct setup_job *job = u->job;
   const struct labelled *pool = job->disks;
   struct tl_undo_facts *f = &u->facts;
-  json_t *held =
+  json_auto_t *held =
       json_load_file (host_path ("/run/twinlog-%s.held", job->volume), 0, NULL);
   const struct disk *silent;
 
@@ -173,7 +172,6 @@ look_at_keys (struct undo *u)
     f->reserved = TL_UNKNOWN;
     u->disk = silent->whole;
   }
-  json_decref (held);
 }
 
 /* ---- The node ---- */
@@ -195,7 +193,7 @@ static void
 look_at_node (struct undo *u)
 {
   const char *control = u->job->parameters.config.control;
-  json_t *status = status_of (control, u->job->volume, NULL);
+  json_auto_t *status = status_of (control, u->job->volume, NULL);
   struct tl_undo_facts *f = &u->facts;
   struct tl_node_facts node = {0};
 
@@ -209,7 +207,6 @@ look_at_node (struct undo *u)
              !u->job->parameters.config.spool;
   f->peer_left = node.peer_stopped;
   f->stopped &= volume_listener (control, NULL) == LISTENER_NO;
-  json_decref (status);
 }
 
 void

@@ -19,7 +19,7 @@ remove_log (const struct setup_job *job)
 {
   const char *verb = NULL;
   char guid[GUID_SIZE];
-  struct listing all;
+  AUTO (listing_clear) struct listing all = {};
 
   listing_with_guids (SETUP_LIMIT, &all);
   for (unsigned i = 0; i < all.n; i++) {
@@ -31,7 +31,6 @@ remove_log (const struct setup_job *job)
       snprintf (guid, sizeof guid, "%" PRIu64, leaf->guid);
     }
   }
-  listing_clear (&all);
   if (verb)
     setup_do (job, WORDS ("zpool", verb, job->pool, guid));
   return verb;
@@ -42,8 +41,8 @@ static void
 send_to_disks (const struct undo *u, enum reservation_command command)
 {
   struct labelled *pool = u->job->disks;
-  enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use);
+  AUTO_FREE enum tl_result *results = allocate (pool->n, sizeof *results);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
 
   for (unsigned i = 0; i < pool->n; i++)
     use[i] = setup_has_key (&pool->leaves[i]);
@@ -54,8 +53,6 @@ send_to_disks (const struct undo *u, enum reservation_command command)
                "cannot change the reservation of %s (%s); check the disk, and "
                "run this again",
                pool->disks[i].whole, pool->disks[i].why);
-  free (results);
-  free (use);
 }
 
 /* Without -f, so that ZFS checks the host id again.  The command also fails if
@@ -117,7 +114,7 @@ stop (const struct setup_job *job)
 static void
 start_added (const struct setup_job *job)
 {
-  glob_t links = {0};
+  AUTO (globfree) glob_t links = {0};
 
   glob (host_path ("/etc/systemd/system/twinlog-serving@%s.target.wants/*",
                    job->volume),
@@ -129,7 +126,6 @@ start_added (const struct setup_job *job)
     printf ("Starting %s.  For the next boot, run:", unit);
     setup_print_words (" ", WORDS ("systemctl", "reenable", unit));
   }
-  globfree (&links);
 }
 
 static void
@@ -175,7 +171,7 @@ serve (struct setup_job *job, bool server)
 static void
 restore_logs (const struct setup_job *job, char *guids)
 {
-  struct listing all;
+  AUTO (listing_clear) struct listing all = {};
 
   if (!listing_with_guids (SETUP_LIMIT, &all))
     setup_refuse (job, TL_SETUP_UNKNOWN);
@@ -184,7 +180,6 @@ restore_logs (const struct setup_job *job, char *guids)
       if (all.leaves[i].offline &&
           all.leaves[i].guid == strtoull (guid, NULL, 10))
         setup_do (job, WORDS ("zpool", "online", job->pool, guid));
-  listing_clear (&all);
 }
 
 static void
@@ -223,13 +218,12 @@ delete_properties (const struct setup_job *job)
                             .local = true,
                             .patient = true,
                             .limit = SETUP_LIMIT};
-  struct zfs_table table = zfs_table_read (&query, 3);
+  AUTO (zfs_table_clear) struct zfs_table table = zfs_table_read (&query, 3);
 
   if (table.status != 0)
     GIVE_UP (TL_FAILED, "zfs get fails; see zpool status, and run this again");
   for (unsigned i = 0; i < table.n; i++)
     delete_property (job, table.rows[i][0], table.rows[i][1], table.rows[i][2]);
-  zfs_table_clear (&table);
 }
 
 /* The directory of serve-nfs= may have files of the site too. */
