@@ -25,13 +25,12 @@ close_keeping_errno (int fd)
 static int
 labelled_file (uint64_t pool, uint64_t leaf)
 {
-  unsigned char *label = allocate (LABEL_BYTES, 1);
+  AUTO_FREE unsigned char *label = allocate (LABEL_BYTES, 1);
   int file = memfd_create ("twinlog-blank-log", MFD_CLOEXEC);
   bool made = file != -1 && label_make (label, pool, leaf) &&
               ftruncate (file, SIZE) == 0 &&
               pwrite (file, label, LABEL_BYTES, LABEL_SKIP) == LABEL_BYTES;
 
-  free (label);
   if (!made)
     close_keeping_errno (file);
   return made ? file : -1;
@@ -41,10 +40,9 @@ static int
 open_control (void)
 {
   if (access (CONTROL, F_OK) == -1) {
-    struct run run = patient (WORDS ("modprobe", "loop"));
+    AUTO (run_clear) struct run run = patient (WORDS ("modprobe", "loop"));
 
     run_one (&run);
-    run_clear (&run);
   }
   return open (CONTROL, O_RDWR | O_CLOEXEC);
 }

@@ -26,6 +26,7 @@ machine_datasets (const char *pool, struct datasets *all)
                             .columns = columns,
                             .patient = true,
                             .limit = here.options.timeout};
+  AUTO (zfs_table_clear)
   struct zfs_table table = zfs_table_read (&query, FIELDS);
 
   *all = (struct datasets){.text = table.text};
@@ -48,7 +49,6 @@ machine_datasets (const char *pool, struct datasets *all)
                   .receiving = !is (field[TOKEN], "-"),
                   .stale = is (field[NOTE], field[GUID])}};
   }
-  zfs_table_clear (&table);
   return table.status == 0;
 }
 
@@ -113,7 +113,7 @@ machine_change_dataset (enum dataset_verb verb, const struct dataset *dataset,
 static enum tl_fact
 visit_stale (const char *pool, const char *names, int lock)
 {
-  struct datasets all;
+  AUTO (datasets_clear) struct datasets all = {};
   enum tl_fact left = machine_datasets (pool, &all) ? TL_NO : TL_UNKNOWN;
 
   for (unsigned i = 0; i < all.n && left == TL_NO; i++) {
@@ -129,7 +129,6 @@ visit_stale (const char *pool, const char *names, int lock)
       tl_log (TL_ERROR, "cannot reset the intent log of %s: %s", one->name,
               end.text);
   }
-  datasets_clear (&all);
   return left;
 }
 

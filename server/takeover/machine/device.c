@@ -64,7 +64,7 @@ find_parts (const char *device, struct places *parts)
   char path[DISK_PATH_SIZE + 8];
   struct blocks blocks = {0};
   struct block whole;
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
 
   add_part (parts, 0, device);
   snprintf (path, sizeof path, "%s-part*", device);
@@ -84,14 +84,13 @@ find_parts (const char *device, struct places *parts)
     add_part (parts, strtoull (strrchr (files.gl_pathv[i], 't') + 1, NULL, 10),
               files.gl_pathv[i]);
   free (blocks.at);
-  globfree (&files);
 }
 
 bool
 machine_read_parts (int64_t limit, struct parts *parts)
 {
   struct places places = {0};
-  struct label_read *reads;
+  AUTO_FREE struct label_read *reads = NULL;
   bool readable = true;
 
   find_parts (here.log_device, &places);
@@ -115,7 +114,6 @@ machine_read_parts (int64_t limit, struct parts *parts)
     }
     label_clear (label);
   }
-  free (reads);
   free (places.at);
   return readable;
 }

@@ -64,7 +64,7 @@ bool
 machine_refresh_sizes (const struct labelled *pool, int64_t limit)
 {
   const char *(*argv)[3] = allocate (pool->n, sizeof *argv);
-  struct run *runs = allocate (pool->n, sizeof *runs);
+  AUTO_FREE struct run *runs = allocate (pool->n, sizeof *runs);
   unsigned n = 0;
 
   for (unsigned i = 0; i < pool->n; i++)
@@ -78,7 +78,6 @@ machine_refresh_sizes (const struct labelled *pool, int64_t limit)
   run_all (runs, n);
   for (unsigned i = 0; i < n; i++)
     run_clear (&runs[i]);
-  free (runs);
   free (argv);
   return n > 0;
 }
@@ -87,8 +86,9 @@ machine_refresh_sizes (const struct labelled *pool, int64_t limit)
 bool
 machine_find_luns (struct labelled *const *pools, unsigned n, int64_t limit)
 {
+  AUTO (run_clear)
   struct run run = {.function = refresh_adapters, .limit = limit};
-  const char **argv = NULL;
+  AUTO_FREE const char **argv = NULL;
   unsigned words = 0;
 
   *APPEND (argv, words) = "scan";
@@ -98,8 +98,6 @@ machine_find_luns (struct labelled *const *pools, unsigned n, int64_t limit)
   *APPEND (argv, words) = NULL;
   run.argv = argv;
   run_one (&run);
-  run_clear (&run);
-  free (argv);
   return run.status == 0;
 }
 

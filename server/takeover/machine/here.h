@@ -3,6 +3,7 @@
 #define TWINLOG_MACHINE_HERE_H
 
 #include "machine/machine.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "query/in_force.h"
 

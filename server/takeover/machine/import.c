@@ -95,13 +95,12 @@ struct outcome
 import_list (const struct import_order *order, struct listing *listing)
 {
   struct outcome end = list (order, "ZPOOL_VDEV_NAME_PATH=1", listing);
-  struct listing guids = {0};
+  AUTO (listing_clear) struct listing guids = {0};
 
   if (end.status == 0)
     end = list (order, "ZPOOL_VDEV_NAME_GUID=1", &guids);
   if (end.status == 0 && !listing_take_guids (listing, &guids))
     end = (struct outcome){1, "its disks have changed during the import"};
-  listing_clear (&guids);
   listing_find_volume (listing, here.options.volume, here.log_device);
   return end;
 }
@@ -173,9 +172,9 @@ static struct outcome
 claim_logs (const struct import_order *order)
 {
   const struct labelled *pool = order->pool;
-  struct listing all;
+  AUTO (listing_clear) struct listing all = {};
   struct outcome end = import_list (order, &all);
-  int *blanks = allocate (all.n, sizeof *blanks);
+  AUTO_FREE int *blanks = allocate (all.n, sizeof *blanks);
   bool any = false, others = false;
 
   for (unsigned i = 0; i < all.n; i++) {
@@ -207,20 +206,17 @@ claim_logs (const struct import_order *order)
   for (unsigned i = 0; i < all.n; i++)
     if (blanks[i] != -1)
       blank_log_close (all.leaves[i].path, blanks[i]);
-  free (blanks);
-  listing_clear (&all);
   return end;
 }
 
 static struct outcome
 label_logs (const struct import_order *order)
 {
-  struct listing all;
+  AUTO (listing_clear) struct listing all = {};
   struct outcome end = import_list (order, &all);
 
   if (end.status == 0)
     end = lost_logs_label (order->pool, &all);
-  listing_clear (&all);
   return end;
 }
 

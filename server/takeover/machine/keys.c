@@ -93,7 +93,7 @@ bool
 keys_load (const struct mount_order *order, const struct file_systems *all,
            enum keys_round round, FILE *failed, char *missing)
 {
-  struct zfs_table table = list (order->pool, true);
+  AUTO (zfs_table_clear) struct zfs_table table = list (order->pool, true);
   char ignored[MISSING_SIZE] = "";
   bool final = true;
 
@@ -110,7 +110,6 @@ keys_load (const struct mount_order *order, const struct file_systems *all,
     else if (!load (order, all, field, missing) && failed)
       fprintf (failed, "\n%s\n", field[NAME]);
   }
-  zfs_table_clear (&table);
   return final;
 }
 
@@ -124,12 +123,10 @@ machine_load_keys (const char *pool, char missing[MISSING_SIZE])
 char *
 machine_locked_dataset (const char *pool)
 {
-  struct zfs_table table = list (pool, false);
-  char *name = NULL;
+  AUTO (zfs_table_clear) struct zfs_table table = list (pool, false);
 
-  for (unsigned i = 0; i < table.n && !name; i++)
+  for (unsigned i = 0; i < table.n; i++)
     if (is (table.rows[i][STATUS], "unavailable"))
-      name = strdup (table.rows[i][NAME]);
-  zfs_table_clear (&table);
-  return name;
+      return strdup (table.rows[i][NAME]);
+  return NULL;
 }

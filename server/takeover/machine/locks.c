@@ -52,13 +52,9 @@ machine_lock (const char *name, int64_t limit)
 static bool
 is_locked (const char *path)
 {
-  int fd = open_lock (path, 0);
-  bool locked =
-      fd == -1 ? errno != ENOENT : flock (fd, LOCK_SH | LOCK_NB) == -1;
+  AUTO_CLOSE int fd = open_lock (path, 0);
 
-  if (fd != -1)
-    close (fd);
-  return locked;
+  return fd == -1 ? errno != ENOENT : flock (fd, LOCK_SH | LOCK_NB) == -1;
 }
 
 bool
@@ -74,7 +70,7 @@ bool
 machine_is_importing (void)
 {
   char pattern[PATH_MAX];
-  glob_t locks = {0};
+  AUTO (globfree) glob_t locks = {0};
   bool locked;
   int status;
 
@@ -83,7 +79,6 @@ machine_is_importing (void)
   locked = status != 0 && status != GLOB_NOMATCH;
   for (size_t i = 0; i < locks.gl_pathc && !locked; i++)
     locked = is_locked (locks.gl_pathv[i]);
-  globfree (&locks);
   return locked;
 }
 

@@ -56,8 +56,7 @@ write_note (const struct log_order *order)
 static struct outcome
 partition (const struct log_order *order)
 {
-  struct outcome end;
-  char *text = NULL;
+  AUTO_FREE char *text = NULL;
   size_t length;
   FILE *command = allocated (open_memstream (&text, &length));
 
@@ -68,9 +67,7 @@ partition (const struct log_order *order)
                order->numbers[number]);
   fputs ("' | sfdisk --quiet \"$1\" && { udevadm settle || true; }", command);
   fclose (command);
-  end = execute (order, WORDS ("sh", "-c", text, "sh", here.log_device));
-  free (text);
-  return end;
+  return execute (order, WORDS ("sh", "-c", text, "sh", here.log_device));
 }
 
 /* -f allows another sector size and redundancy than the pool's.  A side of a
@@ -149,9 +146,10 @@ machine_noted_logs (const char *pool, uint64_t guids[LOGS_MAX])
 struct space
 machine_log_space (const char *pool, uint64_t guid)
 {
+  AUTO (run_clear)
   struct run run = patient (WORDS ("zpool", "list", "-Hpvg", pool));
   struct space vdev = {0}, found = {0};
-  struct zfs_table table;
+  AUTO (zfs_table_clear) struct zfs_table table = {};
 
   run_one (&run);
   table = zfs_table_parse (run.output, 5);
@@ -164,7 +162,5 @@ machine_log_space (const char *pool, uint64_t guid)
     if (strtoull (field[1], NULL, 10) == guid)
       found = vdev;
   }
-  zfs_table_clear (&table);
-  run_clear (&run);
   return found;
 }

@@ -42,13 +42,12 @@ add_pool (struct options *o, const char *pool)
 static int
 only_device (const struct listing *all)
 {
-  struct others *others = allocate (1, sizeof *others);
+  AUTO_FREE struct others *others = allocate (1, sizeof *others);
   int found = DEVICE_NONE;
   bool sure;
 
   machine_other_volumes (others);
   sure = others->n == 0;
-  free (others);
   for (unsigned i = 0; i < all->n; i++) {
     int device = device_of (&all->leaves[i]);
 
@@ -64,7 +63,7 @@ only_device (const struct listing *all)
 static void
 add_imported (struct options *o)
 {
-  struct listing all;
+  AUTO (listing_clear) struct listing all = {};
 
   machine_list (false, &all);
   for (const struct listed_leaf *leaf = all.leaves; leaf < all.leaves + all.n;
@@ -72,21 +71,19 @@ add_imported (struct options *o)
     if (leaf->class == VDEV_LOG &&
         (leaf->on_volume || device_of (leaf) != DEVICE_NONE))
       add_pool (o, leaf->pool);
-  listing_clear (&all);
 }
 
 void
 lost_logs_find (struct options *o)
 {
   static char path[DEVICE_NAME_SIZE];
-  struct scan scan = {0};
-  struct listing all;
+  AUTO (scan_clear) struct scan scan = {0};
+  AUTO (listing_clear) struct listing all = {};
   bool typed = o->n_pools > 0;
   int device;
 
   /* zpool does not find partitions that this kernel has not read. */
   machine_scan (!o->dry_run, SCAN_LIMIT, &scan);
-  scan_clear (&scan);
   import_list (
       &(struct import_order){.pool = &(struct labelled){0}, .lock = -1}, &all);
   for (unsigned i = 0; i < all.n && !typed; i++)
@@ -105,7 +102,6 @@ lost_logs_find (struct options *o)
       here.options.device = o->device = path;
     }
   }
-  listing_clear (&all);
   if (o->n_pools == 0)
     add_imported (o);
 }
@@ -115,21 +111,17 @@ lost_logs_find (struct options *o)
 static int
 label_if_blank (const struct listed_leaf *leaf, uint64_t pool)
 {
-  unsigned char *bytes = allocate (LABEL_BYTES, 1);
-  int fd = open (leaf->path, O_RDWR | O_CLOEXEC | O_DSYNC), result = -1, error;
+  AUTO_FREE unsigned char *bytes = allocate (LABEL_BYTES, 1);
+  AUTO_CLOSE int fd = open (leaf->path, O_RDWR | O_CLOEXEC | O_DSYNC);
 
-  if (fd != -1 && pread (fd, bytes, LABEL_BYTES, LABEL_SKIP) == LABEL_BYTES)
-    result = !bytes[0] && memcmp (bytes, bytes + 1, LABEL_BYTES - 1) == 0;
-  if (result == 1 &&
-      !(label_make (bytes, pool, leaf->guid) &&
-        pwrite (fd, bytes, LABEL_BYTES, LABEL_SKIP) == LABEL_BYTES))
-    result = -1;
-  error = errno;
-  free (bytes);
-  if (fd != -1)
-    close (fd);
-  errno = error;
-  return result;
+  if (fd == -1 || pread (fd, bytes, LABEL_BYTES, LABEL_SKIP) != LABEL_BYTES)
+    return -1;
+  if (bytes[0] || memcmp (bytes, bytes + 1, LABEL_BYTES - 1) != 0)
+    return 0;
+  if (!label_make (bytes, pool, leaf->guid) ||
+      pwrite (fd, bytes, LABEL_BYTES, LABEL_SKIP) != LABEL_BYTES)
+    return -1;
+  return 1;
 }
 
 struct outcome

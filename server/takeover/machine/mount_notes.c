@@ -85,7 +85,7 @@ machine_mount_facts (const char *pool, struct datasets *all,
 {
   struct file_systems listed;
   int status = file_systems_list (pool, here.options.timeout, &listed);
-  json_t *table = read_table ();
+  json_auto_t *table = read_table ();
 
   *all = (struct datasets){
       .text = listed.text, .newest = listed.newest, .known = listed.known};
@@ -96,7 +96,6 @@ machine_mount_facts (const char *pool, struct datasets *all,
     *APPEND (all->at, all->n) =
         (struct dataset){.name = one->name, .mount = facts_of (one, table)};
   free (listed.at);
-  json_decref (table);
   return status == 0;
 }
 

@@ -75,8 +75,8 @@ static struct shortcuts
 find_shortcuts (const char *pool, const struct file_systems *all)
 {
   struct shortcuts may = {true, true};
-  struct file_systems others = {0};
-  json_t *shared = json_object ();
+  AUTO (file_systems_clear) struct file_systems others = {0};
+  json_auto_t *shared = json_object ();
 
   FOR_FILE_SYSTEMS (one, all) {
     judge_shortcuts (one, &may);
@@ -94,8 +94,6 @@ find_shortcuts (const char *pool, const struct file_systems *all)
       may.shares &= !one->facts.mounted || !one->nfs ||
                     json_object_get (shared, one->point);
     }
-  json_decref (shared);
-  file_systems_clear (&others);
   return may;
 }
 
@@ -119,7 +117,7 @@ run_for_due (struct file_system *first, unsigned n, bool share, char *missing)
 {
   const char *doing = share ? "sharing" : "mounting";
   const char *(*words)[5] = allocate (n + 1, sizeof *words);
-  struct run *runs = allocate (n + 1, sizeof *runs);
+  AUTO_FREE struct run *runs = allocate (n + 1, sizeof *runs);
   bool without_dns = share && services_export_later ();
 
   for (unsigned i = 0; i < n; i++) {
@@ -146,7 +144,6 @@ run_for_due (struct file_system *first, unsigned n, bool share, char *missing)
         inform ("%s %s has succeeded", doing, first[i].name);
     } else if (first[i].due && missing)
       lack (missing, "%s %s failed: %s", doing, first[i].name, runs[i].output);
-  free (runs);
   free (words);
 }
 
@@ -248,7 +245,7 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
 {
   struct mount_result result = {0};
   struct shortcuts may = {0};
-  struct file_systems all = {0};
+  AUTO (file_systems_clear) struct file_systems all = {0};
   enum tl_fact adopted = TL_UNKNOWN;
   int status = plan (order, &all, &adopted);
   bool locked = false;
@@ -289,7 +286,6 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
     free (result.unmounted);
     result.unmounted = NULL;
   }
-  file_systems_clear (&all);
   return result;
 }
 
@@ -301,10 +297,10 @@ bool
 machine_share_mounted (const char *pool, const char *only,
                        char missing[MISSING_SIZE])
 {
-  struct file_systems all;
+  AUTO (file_systems_clear) struct file_systems all = {};
   int status = file_systems_list (pool, here.options.timeout, &all);
   bool shared = status == 0 || status == RUN_MISSING, any = false;
-  json_t *exports = json_object ();
+  json_auto_t *exports = json_object ();
 
   if (!shared)
     lack (missing, "zfs does not list the datasets of pool %s", pool);
@@ -321,8 +317,6 @@ machine_share_mounted (const char *pool, const char *only,
     shared &= !one->wanted;
   if (only || (!any && !services_export_later ()))
     run_succeeds (REPAIR_LIMIT, WORDS ("exportfs", only ? "-f" : "-r"));
-  json_decref (exports);
-  file_systems_clear (&all);
   return shared;
 }
 
@@ -334,7 +328,7 @@ machine_mounted (const char *pool)
                             .columns = "mounted,name",
                             .patient = true,
                             .limit = here.options.timeout};
-  struct zfs_table table = zfs_table_read (&query, 2);
+  AUTO (zfs_table_clear) struct zfs_table table = zfs_table_read (&query, 2);
   char *text = NULL;
   size_t size;
   FILE *names = allocated (open_memstream (&text, &size));
@@ -343,6 +337,5 @@ machine_mounted (const char *pool)
     if (is (table.rows[i][0], "yes"))
       fprintf (names, "\n%s\n", table.rows[i][1]);
   fclose (names);
-  zfs_table_clear (&table);
   return text;
 }

@@ -83,7 +83,7 @@ mounts_detach_remote (const struct file_systems *all)
 {
   struct tl_mount_table mounts =
       tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
-  json_t *points = json_array ();
+  json_auto_t *points = json_array ();
 
   while (tl_mounts_next (&mounts))
     if (is_in_the_way (&mounts, all))
@@ -91,5 +91,4 @@ mounts_detach_remote (const struct file_systems *all)
   tl_mounts_close (&mounts);
   for (size_t i = 0; i < json_array_size (points); i++)
     detach (require_text (points, i));
-  json_decref (points);
 }

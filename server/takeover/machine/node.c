@@ -43,7 +43,7 @@ machine_configure (char error[1024])
 static void
 look_for_node (struct tl_node_facts *node)
 {
-  struct volume_list list;
+  AUTO (volume_list_clear) struct volume_list list = {};
   char error[1024];
 
   node->kept = config && config->store && access (config->store, F_OK) == 0;
@@ -62,7 +62,6 @@ look_for_node (struct tl_node_facts *node)
       machine_configure (error);
     }
   }
-  volume_list_clear (&list);
 }
 
 /* The commands use a device of nbd-client in place of their own.  Each of its
@@ -92,7 +91,7 @@ machine_node (struct node_status *status)
   const char *control = here.settings.config.control;
   struct outcome trouble = {0};
   struct tl_node_facts facts;
-  json_t *node = NULL;
+  json_auto_t *node = NULL;
   char error[1024];
 
   trouble.status = node_follow (&dialog, here.options.volume, control, &node,
@@ -104,7 +103,6 @@ machine_node (struct node_status *status)
   node_status_parse (node, status);
   if (node)
     find_device (node, status);
-  json_decref (node);
   status->facts = facts;
   status->trouble = trouble;
   status->config = config;
@@ -127,13 +125,12 @@ add_reports (json_t *node, struct tl_node_facts *facts)
 void
 machine_other_volumes (struct others *others)
 {
-  json_t *answers = json_array ();
+  json_auto_t *answers = json_array ();
 
   others_find (others, here.options.volume, answers);
   for (unsigned i = 0, k = 0; i < others->n; i++)
     if (others->facts[i].presence == TL_NODE_ANSWERS)
       add_reports (json_array_get (answers, k++), &others->facts[i]);
-  json_decref (answers);
 }
 
 /* False if the node is silent, or may have left its RAM behind. */
@@ -141,12 +138,11 @@ static bool
 add_running (struct others *others, const struct volume *volume)
 {
   struct tl_node_facts *facts = &others->facts[others->n];
-  json_t *node = NULL;
+  json_auto_t *node = NULL;
   char error[1024];
 
   node_ask (NULL, volume->control, &node, facts, error);
   add_reports (node, facts);
-  json_decref (node);
   if (facts->presence == TL_NODE_ANSWERS)
     return ++others->n < VOLUMES_MAX - 1;
   return facts->presence == TL_NODE_ABSENT && !volume->runs && !volume->kept &&
@@ -158,8 +154,8 @@ void
 machine_running_nodes (struct node_status *status, struct others *others)
 {
   struct tl_node_facts facts;
-  struct volume_list list;
-  json_t *node = NULL;
+  AUTO (volume_list_clear) struct volume_list list = {};
+  json_auto_t *node = NULL;
   char error[1024];
   bool known;
 
@@ -169,12 +165,10 @@ machine_running_nodes (struct node_status *status, struct others *others)
   for (size_t i = 0; i < list.n && known; i++)
     known = is (list.all[i].name, here.options.volume) ||
             add_running (others, &list.all[i]);
-  volume_list_clear (&list);
   if (known)
     node_follow (&dialog, here.options.volume, here.settings.config.control,
                  &node, &facts, error);
   node_status_parse (node, status);
-  json_decref (node);
   if (!status->answers)
     status->facts.presence = TL_NODE_SILENT;
 }
@@ -197,13 +191,12 @@ encode (struct tl_agent_report *report)
 void
 machine_report (struct tl_agent_report *report)
 {
-  json_t *json;
+  json_auto_t *json = NULL;
 
   prober_report (&prober, &report->probes);
   historian_report (report);
   json = encode (report);
   dialog_report (&dialog, here.options.control, here.options.volume, json);
-  json_decref (json);
   json_decref (report->events);
 }
 
@@ -218,7 +211,7 @@ machine_read_arbiter (struct tl_uuid *uuid, struct tl_view *view,
                       char why[1024])
 {
   struct ucred who;
-  struct run run;
+  AUTO (run_clear) struct run run = {};
 
   if (!config || !config->arbiter)
     return command_explain (false, why, 1024,
@@ -235,7 +228,6 @@ machine_read_arbiter (struct tl_uuid *uuid, struct tl_view *view,
               run.errors);
   else if (tl_view_parse (run.output, uuid, view) == -1)
     *view = (struct tl_view){0};
-  run_clear (&run);
   return run.status == 0;
 }
 

@@ -27,7 +27,7 @@ serial_of (const char *pool, ino_t inode)
 struct tl_kernel_pools
 machine_kernel_pools (void)
 {
-  DIR *directory = opendir (host_path (KSTAT));
+  AUTO_CLOSEDIR DIR *directory = opendir (host_path (KSTAT));
   struct tl_kernel_pools pools = {.read = directory || errno == ENOENT};
 
   if (!directory)
@@ -41,7 +41,6 @@ machine_kernel_pools (void)
       errno = 0;
     }
   pools.read = errno == 0;
-  closedir (directory);
   return pools;
 }
 

@@ -19,7 +19,8 @@ struct counts {
 enum tl_fact
 machine_pending_txg (const char *pool, uint64_t *txg)
 {
-  FILE *history = fopen (host_path ("/proc/spl/kstat/zfs/%s/txgs", pool), "re");
+  AUTO_FCLOSE FILE *history =
+      fopen (host_path ("/proc/spl/kstat/zfs/%s/txgs", pool), "re");
   enum tl_fact kept = TL_NO;
   char line[512], state;
 
@@ -37,7 +38,6 @@ machine_pending_txg (const char *pool, uint64_t *txg)
     else if (*txg == 0 && strchr ("QWS", state))
       *txg = number;
   }
-  fclose (history);
   return kept;
 }
 
@@ -61,15 +61,13 @@ time_of_thread (const char *pid, const char *const *prefixes)
 uint64_t
 kernel_threads_time (const char *const *prefixes)
 {
-  FILE *children = fopen (host_path ("/proc/2/task/2/children"), "re");
+  AUTO_FCLOSE FILE *children =
+      fopen (host_path ("/proc/2/task/2/children"), "re");
   uint64_t sum = 0;
   char pid[16];
 
-  if (!children)
-    return 0;
-  while (fscanf (children, "%15s", pid) == 1)
+  while (children && fscanf (children, "%15s", pid) == 1)
     sum += time_of_thread (pid, prefixes);
-  fclose (children);
   return sum;
 }
 

@@ -87,12 +87,9 @@ static bool
 sync_directory (const char *path)
 {
   char why[TL_WHY];
-  int fd = tl_file_directory (path, why);
-  bool done = fd != -1 && fsync (fd) == 0;
+  AUTO_CLOSE int fd = tl_file_directory (path, why);
 
-  if (fd != -1)
-    close (fd);
-  return done;
+  return fd != -1 && fsync (fd) == 0;
 }
 
 static bool
@@ -103,15 +100,10 @@ replace (const char *path, const char *text)
                                 .mode = 0600,
                                 .durability = TL_DURABLE_FULLY};
   char why[TL_WHY];
-  int dir = tl_file_directory (path, why);
-  bool done;
+  AUTO_CLOSE int dir = tl_file_directory (path, why);
 
-  if (dir == -1)
-    return false;
-  done =
-      tl_file_replace (dir, strrchr (path, '/') + 1, &with) == TL_REPLACE_DONE;
-  close (dir);
-  return done;
+  return dir != -1 && tl_file_replace (dir, strrchr (path, '/') + 1, &with) ==
+                          TL_REPLACE_DONE;
 }
 
 /* An earlier call may have removed the file, and then failed to sync. */

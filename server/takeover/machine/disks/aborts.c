@@ -1,6 +1,7 @@
 #include "machine/disks/aborts.h"
 
 #include "machine/disks/passthrough.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 
@@ -140,7 +141,7 @@ abort_is_doubted (const struct abort_note *note)
 static bool
 look (const char *file, struct abort_note *note)
 {
-  int fd = open (file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+  AUTO_CLOSE int fd = open (file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
   struct flock lock = {.l_type = F_RDLCK};
   bool locked;
 
@@ -148,7 +149,6 @@ look (const char *file, struct abort_note *note)
     return errno != ENOENT;
   locked = fcntl (fd, F_OFD_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
   read_note (fd, note);
-  close (fd);
   return locked;
 }
 
@@ -184,7 +184,7 @@ abort_runs (const char *disk)
 bool
 reservation_is_aborting (struct reservation_keys keys)
 {
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
   bool aborting = glob (host_path (FILES "*"), 0, NULL, &files) == GLOB_NOSPACE;
 
   for (size_t i = 0; i < files.gl_pathc && !aborting; i++) {
@@ -193,6 +193,5 @@ reservation_is_aborting (struct reservation_keys keys)
     aborting = (look (files.gl_pathv[i], &note) || abort_is_doubted (&note)) &&
                note.key == keys.own;
   }
-  globfree (&files);
   return aborting;
 }

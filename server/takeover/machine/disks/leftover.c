@@ -3,6 +3,7 @@
 #include "query/status.h"
 
 #include "state/state.h"
+#include "lib/cleanup.h"
 
 #include <stdio.h>
 
@@ -21,23 +22,22 @@ bool
 leftover_find (struct reservation_keys keys, struct labelled *pool,
                int64_t limit, char line[DISK_PATH_SIZE])
 {
-  enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use), owed = false;
+  AUTO_FREE enum tl_result *results = allocate (pool->n, sizeof *results);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
 
   for (unsigned i = 0; i < pool->n; i++)
     use[i] = pool->leaves[i].found;
   reservation_hurry (RESERVATION_READ, keys, pool, use, limit, results);
-  for (unsigned i = 0; i < pool->n && !owed; i++) {
+  for (unsigned i = 0; i < pool->n; i++) {
     enum tl_holder holder = pool->leaves[i].keys.holder;
 
-    owed = use[i] && (holder == TL_HOLDER_SELF || holder == TL_HOLDER_PEER);
-    if (owed)
+    if (use[i] && (holder == TL_HOLDER_SELF || holder == TL_HOLDER_PEER)) {
       snprintf (line, DISK_PATH_SIZE,
                 "%.200s of pool %.100s is still reserved from takeover=on; see "
                 "\"Clearing a reservation\" in twinlog-recovery(7)",
                 pool->disks[i].whole, pool->name);
+      return true;
+    }
   }
-  free (results);
-  free (use);
-  return owed;
+  return false;
 }

@@ -6,6 +6,7 @@
 #include "machine/disks/exchange.h"
 
 #include "machine/disks/answers.h"
+#include "lib/cleanup.h"
 #include "lib/run.h"
 
 #include <fcntl.h>
@@ -89,14 +90,13 @@ tell (int fd, const struct exchange *exchange)
 void
 multipath_tell (struct exchange *const *exchanges, unsigned n)
 {
-  int fd = n > 0 ? dial () : -1;
+  AUTO_CLOSE int fd = n > 0 ? dial () : -1;
 
   if (fd < 0)
     return;
   for (unsigned i = 0; i < n; i++)
     if (exchanges[i]->outcome == OUTCOME_GOOD && !tell (fd, exchanges[i]))
       break;
-  close (fd);
 }
 
 /* ---- The kernel ---- */
@@ -108,7 +108,7 @@ void
 multipath_fail_paths (const struct exchange *exchange)
 {
   struct stat map;
-  int fd;
+  AUTO_CLOSE int fd = -1;
 
   if (exchange->left_out.n == 0 || stat (exchange->disk, &map) != 0 ||
       (fd = open ("/dev/mapper/control", O_RDWR | O_CLOEXEC)) < 0)
@@ -128,7 +128,6 @@ multipath_fail_paths (const struct exchange *exchange)
     snprintf (call.text, TEXT, "fail_path %s", number);
     ioctl (fd, DM_TARGET_MSG, &call);
   }
-  close (fd);
 }
 
 /* ---- The probe ---- */

@@ -5,6 +5,7 @@
 
 #include "lib/allocate.h"
 #include "lib/block.h"
+#include "lib/cleanup.h"
 #include "lib/run.h"
 
 #include <unistd.h>
@@ -40,18 +41,17 @@ enum tl_fact
 probe_device (const char *path, int64_t limit)
 {
   struct probe probe;
-  struct run run = begin (&probe, path, limit);
+  AUTO (run_clear) struct run run = begin (&probe, path, limit);
 
   run_one (&run);
-  run_clear (&run);
   return outcome (&run);
 }
 
 void
 probe_disks (struct labelled *pool, int64_t limit)
 {
-  struct probe *probes = allocate (pool->n, sizeof *probes);
-  struct run *runs = allocate (pool->n, sizeof *runs);
+  AUTO_FREE struct probe *probes = allocate (pool->n, sizeof *probes);
+  AUTO_FREE struct run *runs = allocate (pool->n, sizeof *runs);
 
   for (unsigned i = 0; i < pool->n; i++)
     if (pool->leaves[i].found && pool->leaves[i].needed > 0)
@@ -61,6 +61,4 @@ probe_disks (struct labelled *pool, int64_t limit)
     pool->leaves[i].readable = outcome (&runs[i]);
     run_clear (&runs[i]);
   }
-  free (runs);
-  free (probes);
 }

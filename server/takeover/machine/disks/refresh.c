@@ -5,6 +5,7 @@
 
 #include "machine/disks/labels.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/run.h"
 
 #include "file/little.h"
@@ -250,9 +251,8 @@ int
 refresh_adapters (const char *const *argv)
 {
   struct blocks all = {0};
-  uint64_t *scanned;
+  AUTO_FREE uint64_t *scanned = NULL;
   struct block block;
-  bool any;
 
   while (*++argv)
     if (block_find (*argv, &block)) {
@@ -266,8 +266,6 @@ refresh_adapters (const char *const *argv)
   scanned = allocate (all.n + 1, sizeof *scanned);
   for (unsigned i = 0; i < all.n; i++)
     scan_adapter (all.at[i], scanned);
-  any = scanned[0] != 0;
-  free (scanned);
   free (all.at);
-  return !any || !run_succeeds (0, (const char *[]){"udevadm", "settle", NULL});
+  return scanned[0] == 0 || !run_succeeds (0, WORDS ("udevadm", "settle"));
 }

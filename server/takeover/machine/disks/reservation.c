@@ -6,6 +6,7 @@
 #include "machine/disks/silence.h"
 #include "machine/disks/twins.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 
 #include <string.h>
@@ -99,8 +100,8 @@ send_all (enum reservation_command command, struct reservation_keys keys,
           struct labelled *pool, const bool *use, int64_t limit,
           enum tl_result *results, bool *cut_short)
 {
-  struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
-  unsigned *first = allocate (pool->n, sizeof *first);
+  AUTO_FREE struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
+  AUTO_FREE unsigned *first = allocate (pool->n, sizeof *first);
 
   for (unsigned i = 0; i < pool->n; i++)
     if (use[i] && (first[i] = first_on_disk (pool, use, i)) == i)
@@ -137,8 +138,6 @@ send_all (enum reservation_command command, struct reservation_keys keys,
           done ? exchange->facts : (struct tl_keys_facts){TL_HOLDER_NONE};
     }
   }
-  free (exchanges);
-  free (first);
 }
 
 void
@@ -178,7 +177,7 @@ register_answering (struct reservation_keys keys, struct labelled *pool,
                     bool *cut_short)
 {
   struct labelled scratch = *pool;
-  bool *some = allocate (pool->n, sizeof *some);
+  AUTO_FREE bool *some = allocate (pool->n, sizeof *some);
 
   scratch.leaves = allocate (pool->n, sizeof *scratch.leaves);
   for (unsigned i = 0; i < pool->n; i++)
@@ -188,7 +187,6 @@ register_answering (struct reservation_keys keys, struct labelled *pool,
     some[i] = use[i] && !cut_short[i];
   send_all (RESERVATION_REGISTER, keys, pool, some, limit, results, NULL);
   free (scratch.leaves);
-  free (some);
 }
 
 void
@@ -196,7 +194,7 @@ reservation_hurry (enum reservation_command command,
                    struct reservation_keys keys, struct labelled *pool,
                    const bool *use, int64_t limit, enum tl_result *results)
 {
-  bool *cut_short = allocate (pool->n, sizeof *cut_short);
+  AUTO_FREE bool *cut_short = allocate (pool->n, sizeof *cut_short);
 
   if (command == RESERVATION_REGISTER)
     register_answering (keys, pool, use, limit, results, cut_short);
@@ -205,16 +203,15 @@ reservation_hurry (enum reservation_command command,
               command == RESERVATION_READ ? cut_short : NULL);
   if (memchr (cut_short, true, pool->n) && !suffice (pool, use, results))
     send_all (command, keys, pool, cut_short, limit, results, NULL);
-  free (cut_short);
 }
 
 void
 reservation_tend (struct reservation_keys keys, const struct labelled *pool,
                   int64_t limit)
 {
-  struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
+  AUTO_FREE struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
   struct list all = new_list (pool->n), doubted = new_list (pool->n), maps;
-  bool *use = allocate (pool->n, sizeof *use);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
 
   for (unsigned i = 0; i < pool->n; i++) {
     const char *disk = pool->disks[i].whole;
@@ -236,18 +233,16 @@ reservation_tend (struct reservation_keys keys, const struct labelled *pool,
   multipath_tell (maps.at, maps.n);
   write_cache_mend (all.at, all.n);
   free (maps.at);
-  free (use);
   free (doubted.at);
   free (all.at);
-  free (exchanges);
 }
 
 void
 reservation_keep_flushes (const struct labelled *pool, int64_t limit)
 {
-  struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
+  AUTO_FREE struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
   struct list all = new_list (pool->n), doubted = new_list (pool->n);
-  bool *use = allocate (pool->n, sizeof *use);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
 
   for (unsigned i = 0; i < pool->n; i++) {
     const char *disk = pool->disks[i].whole;
@@ -273,30 +268,25 @@ reservation_keep_flushes (const struct labelled *pool, int64_t limit)
       doubted.at[i]->cached = true;
     }
   write_cache_mend (all.at, all.n);
-  free (use);
   free (doubted.at);
   free (all.at);
-  free (exchanges);
 }
 
 bool
 reservation_supported (struct labelled *pool, int64_t limit, char why[DISK_WHY])
 {
-  enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use);
-  bool supported = true;
+  AUTO_FREE enum tl_result *results = allocate (pool->n, sizeof *results);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
 
   for (unsigned i = 0; i < pool->n; i++)
     use[i] = pool->leaves[i].found;
   reservation_send (COMMAND_PROBE, (struct reservation_keys){0, 0}, pool, use,
                     limit, results);
-  for (unsigned i = 0; i < pool->n && supported; i++)
+  for (unsigned i = 0; i < pool->n; i++)
     if (use[i] && results[i] == TL_RESULT_REFUSED) {
       snprintf (why, DISK_WHY, "%.110s: %.140s", pool->disks[i].whole,
                 pool->disks[i].why);
-      supported = false;
+      return false;
     }
-  free (results);
-  free (use);
-  return supported && !twins_in (pool, why);
+  return !twins_in (pool, why);
 }

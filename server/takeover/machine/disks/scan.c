@@ -1,6 +1,7 @@
 /* Finds the devices that may have a ZFS label, and the pools on them. */
 #include "machine/disks/disks.h"
 
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 #include "lib/allocate.h"
@@ -99,21 +100,19 @@ static void
 add_matches (struct names *names, const char *prefix, const char *star,
              unsigned rank)
 {
-  char *pattern = allocate (2 * strlen (prefix) + strlen (star) + 1, 1);
+  AUTO_FREE char *pattern =
+      allocate (2 * strlen (prefix) + strlen (star) + 1, 1);
   char *end = pattern;
-  glob_t matches;
+  AUTO (globfree) glob_t matches = {};
 
   for (; *prefix; *end++ = *prefix++)
     if (strchr ("*?[\\", *prefix))
       *end++ = '\\';
   memcpy (end, star, strlen (star) + 1);
-  if (glob (pattern, 0, NULL, &matches) == 0) {
+  if (glob (pattern, 0, NULL, &matches) == 0)
     for (size_t i = 0; i < matches.gl_pathc; i++)
       add_name (names, matches.gl_pathv[i],
                 rank + rank_in_directory (matches.gl_pathv[i]));
-    globfree (&matches);
-  }
-  free (pattern);
 }
 
 static bool
@@ -240,11 +239,11 @@ static void
 reread_tables (const char *search, struct names *names, unsigned unlinked,
                int64_t limit)
 {
-  struct job *jobs = allocate (names->n, sizeof *jobs);
+  AUTO_FREE struct job *jobs = allocate (names->n, sizeof *jobs);
   unsigned all = choose (names, jobs), n = 0;
   int64_t end = clock_milliseconds () + limit, now;
   bool changed = false;
-  struct run *runs;
+  AUTO_FREE struct run *runs = NULL;
 
   for (unsigned i = 0; i < all; i++)
     if (!is_file (jobs[i].name) && /* and it can have partitions */
@@ -256,8 +255,6 @@ reread_tables (const char *search, struct names *names, unsigned unlinked,
     changed |= runs[i].status == 0;
     run_clear (&runs[i]);
   }
-  free (runs);
-  free (jobs);
   now = clock_milliseconds ();
   end = end < now + UDEV_TIME ? end : now + UDEV_TIME;
   while (changed && list (search, names) > unlinked &&
@@ -318,9 +315,9 @@ scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
   int64_t end = clock_milliseconds () + limit;
   struct names names = {0};
   unsigned unlinked = list (search, &names), n, found = 0;
-  struct sighting *seen;
-  struct job *jobs;
-  struct label_read *reads;
+  AUTO_FREE struct sighting *seen = NULL;
+  AUTO_FREE struct job *jobs = NULL;
+  AUTO_FREE struct label_read *reads = NULL;
 
   if (reread)
     reread_tables (search, &names, unlinked, limit / 4);
@@ -341,9 +338,6 @@ scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
   labels_assemble (seen, found, scan);
   for (unsigned i = 0; i < n; i++)
     label_clear (&reads[i].label);
-  free (seen);
-  free (reads);
-  free (jobs);
   free (names.at);
 }
 
@@ -386,7 +380,7 @@ scan_log (const char *device, int64_t limit, struct scan *scan,
           char why[DISK_WHY])
 {
   struct names names = {0};
-  struct label_read *reads;
+  AUTO_FREE struct label_read *reads = NULL;
   unsigned n = 0;
   bool ok = true;
 
@@ -407,7 +401,6 @@ scan_log (const char *device, int64_t limit, struct scan *scan,
   }
   if (!ok)
     scan_clear (scan);
-  free (reads);
   free (names.at);
   return ok;
 }

@@ -1,6 +1,7 @@
 #include "machine/disks/silence.h"
 
 #include "lib/block.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 
@@ -32,11 +33,9 @@ mark_file (const char *path, enum silence_kind kind)
 static bool
 load (const char *file, struct mark *mark)
 {
-  int fd = open (file, O_RDONLY | O_CLOEXEC);
+  AUTO_CLOSE int fd = open (file, O_RDONLY | O_CLOEXEC);
   bool whole = fd >= 0 && read (fd, mark, sizeof *mark) == sizeof *mark;
 
-  if (fd >= 0)
-    close (fd);
   return whole && mark->since >= 0 && mark->since <= clock_milliseconds () &&
          mark->confirmed > clock_milliseconds () - VALID;
 }

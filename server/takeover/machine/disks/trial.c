@@ -6,6 +6,7 @@
 #include "machine/disks/labels.h"
 #include "machine/disks/passthrough.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/run.h"
 
 #include <endian.h>
@@ -147,14 +148,11 @@ lacks_metadata (void)
 static bool
 is_own_label (void)
 {
-  struct label label;
-  bool own;
+  AUTO (label_clear) struct label label = {};
 
   if (label_decode (buffer + LABEL_SKIP, LABEL_BYTES, &label) == 0)
     return false;
-  own = label.guid == job.disk->guid;
-  label_clear (&label);
-  return own;
+  return label.guid == job.disk->guid;
 }
 
 /* A label begins with 8 KiB that ZFS never uses (vl_pad1); only those of the
@@ -281,7 +279,7 @@ trial_send (enum trial_command command, const struct disk *disk, uint64_t key,
             int64_t limit)
 {
   struct trial_paths paths = find_paths (disk->whole);
-  struct run *runs = allocate (paths.n, sizeof *runs);
+  AUTO_FREE struct run *runs = allocate (paths.n, sizeof *runs);
   const char *(*words)[3] = allocate (paths.n, sizeof *words);
 
   job.command = command;
@@ -302,6 +300,5 @@ trial_send (enum trial_command command, const struct disk *disk, uint64_t key,
     run_clear (&runs[i]);
   }
   free (words);
-  free (runs);
   return paths;
 }

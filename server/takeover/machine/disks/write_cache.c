@@ -8,6 +8,7 @@
 #include "machine/disks/exchange.h"
 
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/run.h"
 
 #include <limits.h>
@@ -149,7 +150,7 @@ static void
 reload_maps (struct exchange *const *exchanges, unsigned n)
 {
   const char *(*words)[3] = allocate (n, sizeof *words);
-  struct run *runs = allocate (n, sizeof *runs);
+  AUTO_FREE struct run *runs = allocate (n, sizeof *runs);
 
   for (unsigned i = 0; i < n; i++)
     if (exchanges[i]->outcome == OUTCOME_GOOD && exchanges[i]->cached &&
@@ -173,15 +174,14 @@ reload_maps (struct exchange *const *exchanges, unsigned n)
     }
     run_clear (&runs[i]);
   }
-  free (runs);
   free (words);
 }
 
 void
 write_cache_mend (struct exchange *const *exchanges, unsigned n)
 {
-  struct exchange *all = allocate (n, sizeof *all);
-  struct exchange **some = allocate (n, sizeof (struct exchange *));
+  AUTO_FREE struct exchange *all = allocate (n, sizeof *all);
+  AUTO_FREE struct exchange **some = allocate (n, sizeof (struct exchange *));
   unsigned n_some = 0;
 
   for (unsigned i = 0; i < n; i++) {
@@ -202,6 +202,4 @@ write_cache_mend (struct exchange *const *exchanges, unsigned n)
     if (all[i].outcome != OUTCOME_GOOD)
       exchange_fail (exchanges[i], "the kernel ignores its write cache");
   reload_maps (exchanges, n);
-  free (some);
-  free (all);
 }

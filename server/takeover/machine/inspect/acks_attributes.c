@@ -70,7 +70,8 @@ can_lose (const struct search *s, const char *dataset, json_t *pools)
 void
 acks_of_attributes (const struct search *s)
 {
-  json_t *pools = json_object (), *losing = json_object (), *value;
+  json_auto_t *pools = json_object (), *losing = json_object ();
+  json_t *value;
   const char *name;
 
   json_object_foreach (s->datasets, name, value) {
@@ -86,6 +87,4 @@ acks_of_attributes (const struct search *s)
                 logs_sa (name, pools) ? "xattr=sa" : "xattr=dir sync=always",
                 SHELL_WORD (name));
   }
-  json_decref (pools);
-  json_decref (losing);
 }

@@ -6,6 +6,7 @@
 #include "machine/zfs/listing.h"
 
 #include "report/report_json.h"
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 
 #include <fnmatch.h>
@@ -35,8 +36,8 @@ add_finding (const struct subject *m, const json_t *lines,
 void
 acks_inspect (const struct subject *m, bool serves, struct inspection *into)
 {
-  json_t *pools = json_array (), *lines = json_array ();
-  json_t *served = json_array ();
+  json_auto_t *pools = json_array (), *lines = json_array ();
+  json_auto_t *served = json_array ();
   char *end = into->early_acks;
   unsigned *n = &into->is.early_acks.lines.n;
   size_t used = 0, i;
@@ -59,9 +60,6 @@ acks_inspect (const struct subject *m, bool serves, struct inspection *into)
   }
   into->is.early_acks.reported = true;
   into->is.early_acks.complete = complete && *n == json_array_size (lines);
-  json_decref (pools);
-  json_decref (lines);
-  json_decref (served);
 }
 
 /* ---- The commands ---- */
@@ -129,11 +127,11 @@ acks_expand (const struct tl_node_config *config, const json_t *node,
   if (lists (&is.own) && own->early_acks.complete) {
     add_entries (warnings, config->node, &own->early_acks.lines);
   } else {
-    json_t *lines = find_here (config, service_working_pools (&is.service));
+    json_auto_t *lines =
+        find_here (config, service_working_pools (&is.service));
 
     for (size_t i = 0; i < json_array_size (lines); i++)
       add_entry (warnings, config->node, require_text (lines, i));
-    json_decref (lines);
   }
   if (!lists (&is.peer))
     return;
@@ -147,7 +145,7 @@ acks_expand (const struct tl_node_config *config, const json_t *node,
 static bool
 pools_answer (void)
 {
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
   bool answer =
       glob (host_path ("/proc/spl/kstat/zfs/*/state"), 0, NULL, &files) == 0;
   char state[32];
@@ -155,7 +153,6 @@ pools_answer (void)
   for (size_t i = 0; i < files.gl_pathc && answer; i++)
     answer = host_line (files.gl_pathv[i], state, sizeof state) &&
              strcmp (state, "SUSPENDED") != 0;
-  globfree (&files);
   return answer;
 }
 
@@ -165,7 +162,7 @@ logging_pools (const struct tl_node_config *config, int plain_device)
 {
   json_t *pools = json_array ();
   const char *last = NULL;
-  struct listing listing;
+  AUTO (listing_clear) struct listing listing = {};
   char pattern[160];
 
   snprintf (pattern, sizeof pattern,
@@ -178,14 +175,14 @@ logging_pools (const struct tl_node_config *config, int plain_device)
       last = listing.leaves[i].pool;
       json_array_append_new (pools, json_string (last));
     }
-  listing_clear (&listing);
   return pools;
 }
 
 void
 acks_warn (const struct tl_node_config *config, json_t *warnings)
 {
-  json_t *node = status_of (config->control, config->volume, NULL), *lines;
+  json_auto_t *node = status_of (config->control, config->volume, NULL),
+              *lines = NULL;
   struct volume_status is = volume_status_of (node);
   char line[LINE];
 
@@ -197,19 +194,16 @@ acks_warn (const struct tl_node_config *config, json_t *warnings)
         warnings,
         json_sprintf ("%s (see twinlog-services(7))",
                       sentence (NULL, require_text (lines, i), line)));
-  json_decref (lines);
-  json_decref (node);
 }
 
 void
 acks_print (const struct tl_node_config *config, const char *pool)
 {
-  json_t *lines = find_here (config, json_pack ("[s*]", pool));
+  json_auto_t *lines = find_here (config, json_pack ("[s*]", pool));
   char line[LINE];
 
   for (size_t i = 0; i < json_array_size (lines); i++)
     printf ("Warning: %s\n", sentence (NULL, require_text (lines, i), line));
   if (json_array_size (lines) > 0)
     puts ("Setup changes none of these settings.\n");
-  json_decref (lines);
 }

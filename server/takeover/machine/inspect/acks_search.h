@@ -3,6 +3,7 @@
 #define TWINLOG_MACHINE_INSPECT_ACKS_SEARCH_H
 
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 

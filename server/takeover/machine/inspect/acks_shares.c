@@ -48,13 +48,14 @@ name_property (const struct search *s, const char *dataset, const char *safe)
 static void
 find_properties (const struct search *s, json_t *named)
 {
-  json_t *origins = json_object (), *value;
+  json_auto_t *origins = json_object ();
+  json_t *value;
   const char *name;
 
   json_object_foreach (s->datasets, name, value) {
     const char *options = acks_value (s, name, "sharenfs");
     const char *origin = acks_origin (s, name, "sharenfs");
-    char *safe = allocate (strlen (options) + 1, 1);
+    AUTO_FREE char *safe = allocate (strlen (options) + 1, 1);
 
     if (replace_async (options, safe) && !acks_is_always (s, name)) {
       json_object_set_new_nocheck (named, name, json_true ());
@@ -62,9 +63,7 @@ find_properties (const struct search *s, json_t *named)
         name_property (s, origin, safe);
       json_object_set_new_nocheck (origins, origin, json_true ());
     }
-    free (safe);
   }
-  json_decref (origins);
 }
 
 /* The first of the CLIENTS of DIRECTORY that is answered early, or NULL. */
@@ -90,7 +89,8 @@ static void
 find_in_line (const struct search *s, const struct export_line *line,
               json_t *named)
 {
-  json_t *exports = json_object (), *lacking = json_object (), *clients;
+  json_auto_t *exports = json_object (), *lacking = json_object ();
+  json_t *clients;
   const char *directory;
   char real[PATH_MAX];
 
@@ -104,14 +104,13 @@ find_in_line (const struct search *s, const struct export_line *line,
                 "on both machines, and run exportfs -r",
                 line->file, directory);
     }
-  json_decref (exports);
-  json_decref (lacking);
 }
 
 static void
 find_in_force (const struct search *s, const json_t *named)
 {
-  json_t *exports = json_object (), *lacking = json_object (), *clients;
+  json_auto_t *exports = json_object (), *lacking = json_object ();
+  json_t *clients;
   const char *directory, *client;
 
   exports_read (serve_nfs_table ("etab"), exports);
@@ -123,22 +122,18 @@ find_in_force (const struct search *s, const json_t *named)
                 "exportfs has exported %.400s to %.200s with async; export it "
                 "with sync in /etc/exports or sharenfs, and run exportfs -r",
                 directory, client);
-  json_decref (exports);
-  json_decref (lacking);
 }
 
 void
 acks_of_nfs (const struct search *s)
 {
-  json_t *named = json_object ();
-  struct export_lines lines = exports_lines (false);
+  json_auto_t *named = json_object ();
+  AUTO (exports_clear) struct export_lines lines = exports_lines (false);
 
   find_properties (s, named);
   FOR_EXPORT_LINES (line, &lines)
     find_in_line (s, line, named);
-  exports_clear (&lines);
   find_in_force (s, named);
-  json_decref (named);
 }
 
 /* ---- Samba ---- */
@@ -205,7 +200,7 @@ static void
 add_user_shares (const struct search *s, json_t *lacking)
 {
   char text[PATH_MAX], *path;
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
 
   glob (host_path ("/var/lib/samba/usershares/*"), 0, NULL, &files);
   for (size_t i = 0; i < files.gl_pathc; i++)
@@ -215,7 +210,6 @@ add_user_shares (const struct search *s, json_t *lacking)
       *strchrnul (path, '\n') = '\0';
       acks_lacking (s, path, true, lacking);
     }
-  globfree (&files);
 }
 
 void

@@ -73,14 +73,14 @@ take_line (struct reader *r, const char *key, const char *value)
 static void
 read_files (struct reader *r, const char *pattern, unsigned depth)
 {
-  glob_t files = {0};
-  char *line = NULL;
+  AUTO (globfree) glob_t files = {0};
+  AUTO_FREE char *line = NULL;
   size_t size;
 
   glob (host_path (pattern[0] == '/' ? "%s" : "/etc/tgt/%s", pattern), 0, NULL,
         &files);
   for (size_t i = 0; i < files.gl_pathc && depth < DEPTH; i++) {
-    FILE *file = fopen (files.gl_pathv[i], "re");
+    AUTO_FCLOSE FILE *file = fopen (files.gl_pathv[i], "re");
 
     while (file && getline (&line, &size, file) > 0) {
       char *rest = line + strspn (line, BLANKS);
@@ -94,11 +94,7 @@ read_files (struct reader *r, const char *pattern, unsigned depth)
       else if (key[0])
         take_line (r, key, value);
     }
-    if (file)
-      fclose (file);
   }
-  free (line);
-  globfree (&files);
 }
 
 /* What tgtd shows overrides the files, and may have further LUNs.  These lines
@@ -204,7 +200,8 @@ is_served (json_t *running, const char *path)
 bool
 acks_tgt_lacks (char missing[PATH_MAX])
 {
-  json_t *luns = configured_luns (), *running = json_object (), *lun;
+  json_auto_t *luns = configured_luns (), *running = json_object ();
+  json_t *lun;
   const char *path;
 
   missing[0] = '\0';
@@ -212,7 +209,5 @@ acks_tgt_lacks (char missing[PATH_MAX])
     json_object_foreach (luns, path, lun)
       if (path[0] == '/' && !is_served (running, path))
         snprintf (missing, PATH_MAX, "%s", path);
-  json_decref (luns);
-  json_decref (running);
   return missing[0];
 }

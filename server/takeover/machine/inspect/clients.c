@@ -2,6 +2,7 @@
 #include "machine/inspect/inspect.h"
 #include "serve/serve.h"
 #include "serve/connections.h"
+#include "lib/cleanup.h"
 
 #include <arpa/inet.h>
 #include <stdcountof.h>
@@ -47,7 +48,7 @@ judge (struct connection *c, void *opaque)
 static void
 add_idle (const struct search *s)
 {
-  FILE *file = fopen (serve_nfs_table ("rmtab"), "re");
+  AUTO_FCLOSE FILE *file = fopen (serve_nfs_table ("rmtab"), "re");
   char line[PATH_MAX];
 
   while (file && fgets (line, sizeof line, file)) {
@@ -63,8 +64,6 @@ add_idle (const struct search *s)
                     "%s (if it still has its NFSv3 mount)", line);
     json_object_set_new (s->seen, line, json_true ());
   }
-  if (file)
-    fclose (file);
 }
 
 void
@@ -82,10 +81,9 @@ inspect_clients (const struct requiring *r)
     if (strcmp (require_text (setting, 1), "nfsd port") == 0)
       s.port = strtoul (require_text (setting, 2), NULL, 10) ?: NFS_PORT;
   for (size_t i = 0; i < countof (tables); i++) {
-    char *table = connections_load (host_path ("%s", tables[i]));
+    AUTO_FREE char *table = connections_load (host_path ("%s", tables[i]));
 
     connections_each (table ?: "", NULL, judge, &s);
-    free (table);
   }
   if (r->m->unadopted)
     add_idle (&s);

@@ -83,8 +83,8 @@ find_only_on_standby (const struct requiring *r, const json_t *moving)
 static void
 inspect_server (const struct requiring *r, const json_t *moving)
 {
-  json_t *exports = exports_by_real_path (), *in_force = json_object (),
-         *clients;
+  json_auto_t *exports = exports_by_real_path (), *in_force = json_object ();
+  json_t *clients;
   const char *directory;
 
   if (r->serves || r->m->unadopted)
@@ -97,8 +97,6 @@ inspect_server (const struct requiring *r, const json_t *moving)
                         json_object_get (in_force, directory));
   json_object_update (exports, in_force);
   find_local (r, exports, moving);
-  json_decref (exports);
-  json_decref (in_force);
 }
 
 /* ---- Several volumes ---- */
@@ -120,7 +118,8 @@ name_foreign (struct inspection *into, const char *path, const char *server,
 static void
 find_of_other_server (const struct requiring *r)
 {
-  json_t *exports, *in_force, *clients;
+  json_auto_t *exports = NULL, *in_force = NULL;
+  json_t *clients;
   char file[PATH_MAX], volume[NAME_MAX + 1];
   const char *directory;
 
@@ -136,8 +135,6 @@ find_of_other_server (const struct requiring *r)
     if (require_is_on_pools (r, directory))
       name_foreign (r->into, directory, "NFS", volume,
                     json_object_get (in_force, directory));
-  json_decref (exports);
-  json_decref (in_force);
 }
 
 /* The kernel's targets list only what they serve now.  A move finds the others
@@ -179,7 +176,7 @@ inspect_servers (const struct subject *m, const json_t *served,
 void
 inspect_exports (const struct requiring *r)
 {
-  json_t *moving = require_exported (r);
+  json_auto_t *moving = require_exported (r);
 
   if (r->m->config && r->m->config->serve_nfs)
     inspect_server (r, moving);
@@ -187,5 +184,4 @@ inspect_exports (const struct requiring *r)
     find_of_other_server (r);
   if (r->m->required)
     find_only_on_standby (r, moving);
-  json_decref (moving);
 }

@@ -26,15 +26,12 @@ filter_add (json_t *chains, const char *chain, enum tl_fact matches,
 static unsigned
 walk (json_t *chains, const char *chain, unsigned levels)
 {
-  json_t *rules = json_incref (json_object_get (chains, chain));
+  json_auto_t *rules = json_incref (json_object_get (chains, chain));
   bool goes_on = true;
   unsigned may = 0;
 
-  if (json_is_integer (rules) || levels == 0) {
-    may = levels ? (unsigned)json_integer_value (rules) : ACCEPTS;
-    json_decref (rules);
-    return may;
-  }
+  if (json_is_integer (rules) || levels == 0)
+    return levels ? (unsigned)json_integer_value (rules) : ACCEPTS;
   for (size_t i = 0; goes_on && i < json_array_size (rules); i++) {
     const json_t *rule = json_array_get (rules, i);
     json_int_t action = json_integer_value (json_array_get (rule, 1));
@@ -50,7 +47,6 @@ walk (json_t *chains, const char *chain, unsigned levels)
   }
   may |= goes_on ? RETURNS : 0;
   json_object_set_new_nocheck (chains, chain, json_integer (may));
-  json_decref (rules);
   return may;
 }
 /* NOLINTEND(misc-no-recursion) */

@@ -2,6 +2,7 @@
  */
 #include "machine/inspect/filter.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -117,11 +118,11 @@ add_rule (json_t *chains, char *rest, const struct filter_packet *packet)
 bool
 filter_iptables_blocks (const char *text, const struct filter_packet *packet)
 {
-  char *copy = allocated (strdup (text)), *lines = copy;
+  AUTO_FREE char *copy = allocated (strdup (text));
   bool in_filter = false, drops = false, blocks = false;
-  json_t *chains = json_object ();
+  json_auto_t *chains = json_object ();
 
-  for (char *rest; (rest = strsep (&lines, "\n"));) {
+  for (char *lines = copy, *rest; (rest = strsep (&lines, "\n"));) {
     const char *word = next_word (&rest);
 
     if (word[0] == '*')
@@ -134,7 +135,5 @@ filter_iptables_blocks (const char *text, const struct filter_packet *packet)
     else if (in_filter && is (word, "COMMIT"))
       blocks = filter_blocks (chains, "INPUT", drops);
   }
-  json_decref (chains);
-  free (copy);
   return blocks;
 }

@@ -211,7 +211,7 @@ is_awake (const json_t *table)
 bool
 filter_nft_blocks (const char *text, const struct filter_packet *packet)
 {
-  json_t *all = json_loads (text, 0, NULL), *awake = json_object ();
+  json_auto_t *all = json_loads (text, 0, NULL), *awake = json_object ();
   const json_t *items = json_object_get (all, "nftables"), *item;
   struct reading r = {.packet = packet, .chains = json_object ()};
   bool blocks = false;
@@ -240,7 +240,5 @@ filter_nft_blocks (const char *text, const struct filter_packet *packet)
           status_says (chain, "policy", "drop"));
   }
   json_decref (r.chains);
-  json_decref (awake);
-  json_decref (all);
   return blocks;
 }

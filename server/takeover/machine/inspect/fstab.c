@@ -1,5 +1,6 @@
 /* The lines of /etc/fstab for which a boot would need the pools. */
 #include "machine/inspect/inspect.h"
+#include "lib/cleanup.h"
 
 #include <glob.h>
 #include <mntent.h>
@@ -78,13 +79,12 @@ static bool
 has_path (const struct requiring *r, const char *text)
 {
   const struct requiring by_name = {.list = r->list};
-  char *copy = allocated (strdup (text)), *rest = copy;
-  bool has = false;
+  AUTO_FREE char *copy = allocated (strdup (text));
 
-  for (const char *path; !has && (path = strsep (&rest, ",=:"));)
-    has = require_is_on_pools (&by_name, path);
-  free (copy);
-  return has;
+  for (char *rest = copy, *path; (path = strsep (&rest, ",=:"));)
+    if (require_is_on_pools (&by_name, path))
+      return true;
+  return false;
 }
 
 static bool

@@ -1,5 +1,6 @@
 /* Who else would import a pool, without a fence. */
 #include "machine/inspect/inspect.h"
+#include "lib/cleanup.h"
 
 #include <ctype.h>
 #include <glob.h>
@@ -12,18 +13,17 @@
 static bool
 is_cached (uint64_t guid)
 {
-  FILE *file = fopen (host_path ("/etc/zfs/zpool.cache"), "re");
+  AUTO_FCLOSE FILE *file = fopen (host_path ("/etc/zfs/zpool.cache"), "re");
   uint64_t last = 0;
-  bool cached = false;
 
   if (!file)
     return false;
-  for (int c; !cached && (c = getc (file)) != EOF;) {
+  for (int c; (c = getc (file)) != EOF;) {
     last = last << 8 | (unsigned)c;
-    cached = last == guid || __builtin_bswap64 (last) == guid;
+    if (last == guid || __builtin_bswap64 (last) == guid)
+      return true;
   }
-  fclose (file);
-  return cached;
+  return false;
 }
 
 /* Is the instance of UNIT, with systemd's escapes or without, POOL? */
@@ -45,7 +45,7 @@ is_instance (const char *unit, const char *pool)
 static void
 inspect_units (const char *pool, struct inspection *into)
 {
-  glob_t links = {0};
+  AUTO (globfree) glob_t links = {0};
 
   glob (host_path ("/etc/systemd/system/*/zfs-import@*.service"), 0, NULL,
         &links);
@@ -54,7 +54,6 @@ inspect_units (const char *pool, struct inspection *into)
       inspect_found (into, TL_FINDING_IMPORTER,
                      "systemd, pool %s; run systemctl disable '%s'", pool,
                      basename (links.gl_pathv[i]));
-  globfree (&links);
 }
 
 static bool
@@ -76,13 +75,11 @@ names_this_host (char *nodes)
 static void
 inspect_proxmox (const char *pool, struct inspection *into)
 {
-  FILE *file = fopen (host_path ("/etc/pve/storage.cfg"), "re");
+  AUTO_FCLOSE FILE *file = fopen (host_path ("/etc/pve/storage.cfg"), "re");
   bool on_pool = false, active = false;
   char line[1024], id[128] = "";
 
-  if (!file)
-    return;
-  while (fgets (line, sizeof line, file)) {
+  while (file && fgets (line, sizeof line, file)) {
     char key[32] = "", value[512] = "";
 
     sscanf (line, "%31s %511[^\r\n]", key, value);
@@ -98,7 +95,6 @@ inspect_proxmox (const char *pool, struct inspection *into)
                (strcmp (key, "nodes") == 0 && !names_this_host (value)))
       active = false;
   }
-  fclose (file);
   if (on_pool && active)
     inspect_found (
         into, TL_FINDING_IMPORTER,

@@ -67,14 +67,13 @@ static void
 find_unsaved (const json_t *luns, char path[INSPECT_DETAIL])
 {
   size_t prefix = strlen (host_path (ISCSI));
-  glob_t found = {0};
+  AUTO (globfree) glob_t found = {0};
 
   glob (host_path (ISCSI "*/tpgt_*/{lun,acls/*}/lun_*"), GLOB_BRACE, NULL,
         &found);
   for (size_t i = 0; i < found.gl_pathc && !path[0]; i++)
     if (!json_object_get (luns, found.gl_pathv[i] + prefix))
       snprintf (path, INSPECT_DETAIL, "%s", found.gl_pathv[i] + prefix);
-  globfree (&found);
 }
 
 /* A restart discards what is not saved, and saving discards what is missing. */
@@ -143,7 +142,7 @@ static void
 inspect_lio (struct inspection *into)
 {
   const struct layout *layout = has (LIO) ? find_layout () : NULL;
-  json_t *saved;
+  json_auto_t *saved = NULL;
 
   if (!layout)
     return;
@@ -156,7 +155,6 @@ inspect_lio (struct inspection *into)
                    "%s is unreadable; if this lasts, restore it from the "
                    "directory backup there",
                    layout->saved);
-  json_decref (saved);
 }
 
 void

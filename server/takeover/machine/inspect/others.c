@@ -5,6 +5,7 @@
 #include "query/status.h"
 #include "query/facts.h"
 
+#include "lib/cleanup.h"
 #include "lib/line.h"
 
 #include <stdarg.h>
@@ -47,13 +48,10 @@ add (struct others *others, const char *name, struct tl_node_facts facts)
 static bool
 is_usable (const char *file)
 {
-  struct tl_parameters parameters;
+  AUTO (tl_parameters_clear) struct tl_parameters parameters = {};
   char error[1024]; /* not shown: it may quote a password */
-  bool usable =
-      volume_read (&parameters, file, NULL, false, error, sizeof error);
 
-  tl_parameters_clear (&parameters);
-  return usable;
+  return volume_read (&parameters, file, NULL, false, error, sizeof error);
 }
 
 /* No node of this name answers, here or at any other place. */
@@ -82,9 +80,9 @@ is_own (const struct volume *volume, const char *own)
 void
 others_find (struct others *others, const char *own, json_t *statuses)
 {
-  struct volume_list list;
-  struct answer *answers;
-  json_t *running = json_object ();
+  AUTO (volume_list_clear) struct volume_list list = {};
+  AUTO_FREE struct answer *answers = NULL;
+  json_auto_t *running = json_object ();
   char error[1024];
 
   *others = (struct others){0};
@@ -120,7 +118,4 @@ others_find (struct others *others, const char *own, json_t *statuses)
       add_stopped (others, volume);
     json_decref (answer->status);
   }
-  json_decref (running);
-  free (answers);
-  volume_list_clear (&list);
 }

@@ -2,6 +2,7 @@
 #include "machine/inspect/inspect.h"
 #include "machine/inspect/acks.h"
 #include "lib/block.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 
 #include <string.h>
@@ -16,7 +17,7 @@
 static void
 scan_known_disks (const struct subject *m, struct scan *scan)
 {
-  char *search = NULL;
+  AUTO_FREE char *search = NULL;
   size_t size;
   FILE *list = allocated (open_memstream (&search, &size));
 
@@ -27,7 +28,6 @@ scan_known_disks (const struct subject *m, struct scan *scan)
   fclose (list);
   if (size > 0)
     scan_disks (search, false, SCAN_LIMIT, scan);
-  free (search);
 }
 
 static bool
@@ -58,8 +58,9 @@ static void
 read_keys (struct subject *m, unsigned p, struct inspection *into)
 {
   struct labelled *pool = m->pools[p];
-  enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use), any = false, supported;
+  AUTO_FREE enum tl_result *results = allocate (pool->n, sizeof *results);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
+  bool any = false, supported;
   char why[DISK_WHY];
 
   for (unsigned i = 0; i < pool->n; i++)
@@ -82,15 +83,13 @@ read_keys (struct subject *m, unsigned p, struct inspection *into)
   for (unsigned i = 0; i < pool->n; i++)
     pool->leaves[i].found =
         pool->leaves[i].found && supported ? pool->leaves[i].read : use[i];
-  free (results);
-  free (use);
 }
 
 static void
 inspect_disks (struct subject *m, struct inspection *into)
 {
   bool reserves = m->facts->fence == TL_FENCE_RESERVATION;
-  struct scan scan = {0};
+  AUTO (scan_clear) struct scan scan = {0};
   uint64_t digest = 0;
   int count = 0;
 
@@ -114,7 +113,6 @@ inspect_disks (struct subject *m, struct inspection *into)
         digest += pool->disks[i].guid;
       }
   }
-  scan_clear (&scan);
   into->is.disks = count;
   into->is.disks_digest = digest;
 }
@@ -166,6 +164,7 @@ judge_disks (const struct requiring *r, unsigned p)
 static bool
 differs (const char *name, const char *property, const char *value)
 {
+  AUTO (run_clear)
   struct run run = {.argv = (const char *[]){"zpool", "list", "-H", "-o",
                                              property, name, NULL},
                     .limit = INSPECT_LIMIT,
@@ -173,9 +172,7 @@ differs (const char *name, const char *property, const char *value)
   bool other = run_one (&run) == 0;
 
   run.output[strcspn (run.output, "\n")] = '\0';
-  other = other && run.output[0] && strcmp (run.output, value) != 0;
-  run_clear (&run);
-  return other;
+  return other && run.output[0] && strcmp (run.output, value) != 0;
 }
 
 static void
@@ -321,10 +318,10 @@ inspect_arbiter_place (const struct subject *m,
                        const struct tl_agent_report *other,
                        struct inspection *into)
 {
-  char *disks = allocated (strdup (m->config->arbiter_disks)), *rest = disks;
+  AUTO_FREE char *disks = allocated (strdup (m->config->arbiter_disks));
 
-  for (const char *path; (path = strsep (&rest, " "));) {
-    struct scan scan = {0};
+  for (char *rest = disks, *path; (path = strsep (&rest, " "));) {
+    AUTO (scan_clear) struct scan scan = {0};
 
     scan_neighbours (path, &scan);
     for (unsigned k = 0; k < scan.n; k++)
@@ -333,7 +330,5 @@ inspect_arbiter_place (const struct subject *m,
           inspect_found (into, TL_FINDING_ARBITER_PLACE,
                          "%s is on a disk of pool %s", path,
                          scan.pools[k].name);
-    scan_clear (&scan);
   }
-  free (disks);
 }

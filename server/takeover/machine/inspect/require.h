@@ -13,6 +13,7 @@
 #include "rules/write_through.h"
 #include "lib/allocate.h"
 #include "lib/fields.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "query/in_force.h"
 #include "machine/zfs/listing.h"

@@ -90,8 +90,9 @@ list (const char *pool, json_t *all)
 {
   struct zfs_query query = {
       .dataset = pool, .columns = columns, .exact = true, .limit = LIST_LIMIT};
+  AUTO (zfs_table_clear)
   struct zfs_table table = zfs_table_read (&query, COLUMNS);
-  json_t *notes = json_object ();
+  json_auto_t *notes = json_object ();
   int status =
       table.status
           ?: file_systems_notes (pool, &table, NOTE, LIST_LIMIT, notes);
@@ -105,8 +106,6 @@ list (const char *pool, json_t *all)
     json_array_append (row, json_object_get (notes, field[NAME]));
     json_object_set_new (all, field[NAME], row);
   }
-  zfs_table_clear (&table);
-  json_decref (notes);
   return status == 0;
 }
 
@@ -316,7 +315,7 @@ warn_of_locked (const struct requiring *r, const char *pool)
   struct zfs_query query = {.dataset = pool,
                             .columns = "keystatus,readonly,encryptionroot",
                             .limit = INSPECT_LIMIT};
-  struct zfs_table table = zfs_table_read (&query, 3);
+  AUTO (zfs_table_clear) struct zfs_table table = zfs_table_read (&query, 3);
 
   for (unsigned i = 0; i < table.n; i++) {
     char **field = table.rows[i];
@@ -326,7 +325,6 @@ warn_of_locked (const struct requiring *r, const char *pool)
                                "set readonly=on if it only receives raw "
                                "streams, or else run zfs load-key");
   }
-  zfs_table_clear (&table);
 }
 
 /* After zfs unshare, or a zfs mount without zfs share.  Before OpenZFS 2.0
@@ -356,8 +354,9 @@ find_unshared (const struct requiring *r, json_t *all)
 bool
 require_datasets (const struct requiring *r)
 {
-  json_t *all = json_object (), *shared = json_object (), *row;
-  json_t *keys = json_object (), *sharenfs = json_object ();
+  json_auto_t *all = json_object (), *shared = json_object ();
+  json_auto_t *keys = json_object (), *sharenfs = json_object ();
+  json_t *row;
   bool listed = true, locked = false;
   const char *name;
 
@@ -386,9 +385,5 @@ require_datasets (const struct requiring *r)
   }
   for (unsigned p = 0; p < r->m->facts->n_pools && locked; p++)
     warn_of_locked (r, r->m->pools[p]->name);
-  json_decref (all);
-  json_decref (shared);
-  json_decref (keys);
-  json_decref (sharenfs);
   return listed;
 }

@@ -16,17 +16,14 @@
 static json_t *
 known_features (void)
 {
-  DIR *directory = opendir (host_path (FEATURES));
+  AUTO_CLOSEDIR DIR *directory = opendir (host_path (FEATURES));
   json_t *known = json_object ();
   char name[128];
 
-  if (!directory)
-    return known;
-  for (const struct dirent *e; (e = readdir (directory));)
+  for (const struct dirent *e; directory && (e = readdir (directory));)
     if (host_line (host_path (FEATURES "/%s/uname", e->d_name), name,
                    sizeof name))
       json_object_set_new (known, name, json_string (e->d_name));
-  closedir (directory);
   return known;
 }
 
@@ -53,18 +50,17 @@ add_property (const struct requiring *r, const char *pool, const json_t *known,
 bool
 require_features (const struct requiring *r, const char *pool)
 {
+  AUTO (run_clear)
   struct run run = {.argv =
                         (const char *[]){"zpool", "get", "-H", "-o",
                                          "property,value", "all", pool, NULL},
                     .limit = INSPECT_LIMIT,
                     .stderr_apart = true};
-  json_t *known = known_features ();
+  json_auto_t *known = known_features ();
 
   run_one (&run);
   for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));)
     add_property (r, pool, known, line);
-  json_decref (known);
-  run_clear (&run);
   return run.status == 0;
 }
 

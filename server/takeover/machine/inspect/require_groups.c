@@ -24,15 +24,12 @@ matters (const struct requiring *r)
 static json_t *
 read_users (void)
 {
-  FILE *file = fopen (host_path ("/etc/passwd"), "re");
+  AUTO_FCLOSE FILE *file = fopen (host_path ("/etc/passwd"), "re");
   json_t *users = json_object ();
 
-  if (!file)
-    return users;
-  for (const struct passwd *user; (user = fgetpwent (file));)
+  for (const struct passwd *user; file && (user = fgetpwent (file));)
     json_object_set_new_nocheck (users, user->pw_name,
                                  json_sprintf ("%u", user->pw_uid));
-  fclose (file);
   return users;
 }
 
@@ -54,8 +51,9 @@ digest_of (const struct group *group, const json_t *users)
 static json_t *
 read_groups (void)
 {
-  FILE *file = fopen (host_path ("/etc/group"), "re");
-  json_t *groups = json_object (), *users;
+  AUTO_FCLOSE FILE *file = fopen (host_path ("/etc/group"), "re");
+  json_t *groups = json_object ();
+  json_auto_t *users = NULL;
   char id[16];
 
   if (!file)
@@ -70,8 +68,6 @@ read_groups (void)
                                       tl_json_string (group->gr_name),
                                       (json_int_t)digest_of (group, users)));
     }
-  fclose (file);
-  json_decref (users);
   return groups;
 }
 

@@ -27,10 +27,10 @@ compare (const void *a, const void *b)
 static json_t *
 answer_of (char *output, bool group)
 {
-  char *text = allocate (strlen (output) + SHOWN, 1), *end = text,
-       **words = NULL;
+  AUTO_FREE char *text = allocate (strlen (output) + SHOWN, 1);
+  char *end = text;
+  AUTO_FREE char **words = NULL;
   unsigned n = 0;
-  json_t *answer;
 
   if (group)
     strsep (&output, "(");
@@ -46,10 +46,7 @@ answer_of (char *output, bool group)
       end = stpcpy (stpcpy (end, i ? " " : ""), words[i]);
   if (end - text > SHOWN)
     snprintf (text, SHOWN, REQUIRE_HASHED "%08x", XXH32 (text, end - text, 0));
-  answer = tl_json_string (text);
-  free (words);
-  free (text);
-  return answer;
+  return tl_json_string (text);
 }
 
 /* getent exits with 2 for a name that it does not find. */
@@ -112,7 +109,8 @@ add_name (const struct requiring *r, json_t *answers, const char *client)
 void
 require_hosts (const struct requiring *r)
 {
-  json_t *answers = json_object (), *of_zfs = json_object (), *clients, *value;
+  json_auto_t *answers = json_object (), *of_zfs = json_object ();
+  json_t *clients, *value;
   const char *directory, *name;
   const json_t *export;
 
@@ -134,8 +132,6 @@ require_hosts (const struct requiring *r)
                 json_string_value (value));
     }
   }
-  json_decref (answers);
-  json_decref (of_zfs);
 }
 
 bool
@@ -164,7 +160,7 @@ is_loopback (const json_t *answer)
 void
 require_check_hosts (const struct requiring *r)
 {
-  json_t *answers = json_object ();
+  json_auto_t *answers = json_object ();
   const json_t *item;
 
   FOR_REQUIRED (r->list, "host", item)
@@ -181,5 +177,4 @@ require_check_hosts (const struct requiring *r)
                     "%s (%s; on the serving machine %s)",
                     require_text (item, 1), shown (ours), shown (theirs));
   }
-  json_decref (answers);
 }

@@ -34,7 +34,7 @@ static json_t *
 added_to_target (const struct subject *m, const char *kinds)
 {
   json_t *names = json_object ();
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
 
   glob (host_path (TARGET ".{%s}/*", m->volume, kinds), GLOB_BRACE, NULL,
         &files);
@@ -42,7 +42,6 @@ added_to_target (const struct subject *m, const char *kinds)
     if (strncmp (basename (files.gl_pathv[i]), "twinlog", strlen ("twinlog")) !=
         0)
       json_object_set_new (names, basename (files.gl_pathv[i]), json_true ());
-  globfree (&files);
   return names;
 }
 
@@ -50,7 +49,7 @@ bool
 require_owner (const struct subject *m, const char *units,
                char volume[NAME_MAX + 1])
 {
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
 
   volume[0] = '\0';
   glob (host_path (TARGET ".{wants,requires}/%s", "?*", units), GLOB_BRACE,
@@ -62,18 +61,15 @@ require_owner (const struct subject *m, const char *units,
     snprintf (volume, NAME_MAX + 1, "%.*s",
               (int)(strstr (name, ".target.") - name), name);
   }
-  globfree (&files);
   return volume[0];
 }
 
 bool
 require_has_units (const struct subject *m)
 {
-  json_t *added = added_to_target (m, "wants,requires,d");
-  bool any = json_object_size (added) > 0;
+  json_auto_t *added = added_to_target (m, "wants,requires,d");
 
-  json_decref (added);
-  return any;
+  return json_object_size (added) > 0;
 }
 
 static bool
@@ -92,7 +88,7 @@ require_may_mount (const struct subject *m)
 bool
 require_has_hook (const struct subject *m)
 {
-  struct units units;
+  AUTO (units_clear) struct units units = {};
   bool any;
 
   if (has_command (m))
@@ -105,7 +101,6 @@ require_has_hook (const struct subject *m)
   any = units.n == 0; /* unknown */
   for (unsigned i = 0; i < units.n; i++)
     any = any || (units.at[i].kind & (UNIT_NEEDED | UNIT_MOUNT));
-  units_clear (&units);
   return any;
 }
 
@@ -134,8 +129,9 @@ read_settings (const struct requiring *r)
 void
 require_services (const struct requiring *r)
 {
-  json_t *units = added_to_target (r->m, "wants,requires");
-  json_t *values = read_settings (r), *value;
+  json_auto_t *units = added_to_target (r->m, "wants,requires");
+  json_auto_t *values = read_settings (r);
+  json_t *value;
   const char *name;
 
   json_object_foreach (units, name, value)
@@ -147,15 +143,13 @@ require_services (const struct requiring *r)
       json_array_append_new (
           r->list, json_pack ("[s, s, O]", "nfs", settings[i].name, value));
   }
-  json_decref (units);
-  json_decref (values);
 }
 
 void
 require_check_services (const struct requiring *r)
 {
-  json_t *units = added_to_target (r->m, "wants,requires");
-  json_t *values = read_settings (r);
+  json_auto_t *units = added_to_target (r->m, "wants,requires");
+  json_auto_t *values = read_settings (r);
   const json_t *item, *value;
 
   FOR_REQUIRED (r->list, "unit", item)
@@ -174,6 +168,4 @@ require_check_services (const struct requiring *r)
                      require_text (item, 1), json_string_value (value),
                      require_text (item, 2));
   }
-  json_decref (units);
-  json_decref (values);
 }

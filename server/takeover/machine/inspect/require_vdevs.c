@@ -47,14 +47,12 @@ state_of (const struct subject *m, const struct listed_leaf *leaf)
 static bool
 lacks_label (const struct subject *m, unsigned p)
 {
-  struct scan log = {0};
+  AUTO (scan_clear) struct scan log = {0};
   char why[DISK_WHY];
-  bool lacks = m->facts->host.device && !m->facts->node.suspended &&
-               scan_log (m->log_device, SCAN_LIMIT, &log, why) &&
-               !scan_has_pool (&log, m->pools[p]->guid);
 
-  scan_clear (&log);
-  return lacks;
+  return m->facts->host.device && !m->facts->node.suspended &&
+         scan_log (m->log_device, SCAN_LIMIT, &log, why) &&
+         !scan_has_pool (&log, m->pools[p]->guid);
 }
 
 /* A survivor finds a pool by its label, which ZFS seldom writes or reads. */
@@ -86,7 +84,7 @@ inspect_logs (const struct requiring *r, unsigned p,
 bool
 require_vdevs (const struct requiring *r)
 {
-  struct listing listing;
+  AUTO (listing_clear) struct listing listing = {};
 
   if (!listing_with_guids (INSPECT_LIMIT, &listing))
     return false;
@@ -104,7 +102,6 @@ require_vdevs (const struct requiring *r)
   }
   for (unsigned p = 0; p < r->m->facts->n_pools; p++)
     inspect_logs (r, p, &listing);
-  listing_clear (&listing);
   return true;
 }
 

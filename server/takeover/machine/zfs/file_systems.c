@@ -1,5 +1,6 @@
 #include "machine/zfs/file_systems.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 #include "machine/disks/disks.h"
 
@@ -51,7 +52,7 @@ file_systems_notes (const char *pool, const struct zfs_table *listing,
                             .local = true,
                             .patient = true,
                             .limit = limit};
-  struct zfs_table table;
+  AUTO (zfs_table_clear) struct zfs_table table = {};
   bool any = false;
 
   for (unsigned i = 0; i < listing->n && !any; i++)
@@ -65,7 +66,6 @@ file_systems_notes (const char *pool, const struct zfs_table *listing,
     if (note != TL_MOUNT_UNNOTED)
       json_object_set_new (notes, table.rows[i][0], json_integer (note));
   }
-  zfs_table_clear (&table);
   return table.status;
 }
 
@@ -123,8 +123,9 @@ file_systems_list (const char *pool, int64_t limit, struct file_systems *all)
       "sharesmb,createtxg," KNOWN_NOTE "," MOUNT_NOTE;
   struct zfs_query query = {
       .dataset = pool, .columns = columns, .patient = true, .limit = limit};
+  AUTO (zfs_table_clear)
   struct zfs_table table = zfs_table_read (&query, COLUMNS);
-  json_t *notes = json_object ();
+  json_auto_t *notes = json_object ();
   int status = table.status;
 
   if (status == 0 && pool)
@@ -144,8 +145,6 @@ file_systems_list (const char *pool, int64_t limit, struct file_systems *all)
     if (!is (one->point, "-") && one->created > all->newest)
       all->newest = one->created;
   }
-  json_decref (notes);
-  zfs_table_clear (&table);
   return status;
 }
 

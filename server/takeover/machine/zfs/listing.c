@@ -5,6 +5,7 @@
 #include "machine/zfs/listing.h"
 
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/run.h"
 
 #include <string.h>
@@ -165,11 +166,10 @@ listing_take_guids (struct listing *listing, const struct listing *guids)
 bool
 listing_with_guids (int64_t limit, struct listing *listing)
 {
-  struct listing guids = {0};
+  AUTO (listing_clear) struct listing guids = {0};
   bool told = ask ("-P", limit, listing) && ask ("-g", limit, &guids) &&
               listing_take_guids (listing, &guids);
 
-  listing_clear (&guids);
   if (!told)
     listing_clear (listing);
   return told;
@@ -178,7 +178,7 @@ listing_with_guids (int64_t limit, struct listing *listing)
 bool
 listing_update (int64_t limit, struct listing *listing)
 {
-  struct listing now;
+  AUTO (listing_clear) struct listing now = {};
   bool same = ask ("-g", limit, &now) && is_alike (listing, &now);
 
   for (unsigned i = 0; same && i < listing->n; i++) {
@@ -189,6 +189,5 @@ listing_update (int64_t limit, struct listing *listing)
     fresh.path = leaf->path;
     *leaf = fresh;
   }
-  listing_clear (&now);
   return same;
 }
