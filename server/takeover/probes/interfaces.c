@@ -1,10 +1,10 @@
 /* This machine's interfaces and addresses. */
 #include "probes/probes.h"
+#include "lib/cleanup.h"
 
 #include <ifaddrs.h>
 #include <linux/if.h>
 #include <string.h>
-#include <unistd.h>
 
 /* The index of the interface that has HOST, or 0. */
 static unsigned
@@ -26,16 +26,13 @@ source_for (const struct in6_addr *host)
   struct sockaddr_storage storage;
   struct sockaddr *address = (struct sockaddr *)&storage;
   socklen_t length = probe_address (host, &storage);
-  int fd = socket (storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  bool found;
+  AUTO_CLOSE int fd = socket (storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
-  if (fd == -1)
+  if (fd == -1 || IN6_IS_ADDR_UNSPECIFIED (host) ||
+      connect (fd, address, length) != 0 ||
+      getsockname (fd, address, &length) != 0)
     return in6addr_any;
-  found = !IN6_IS_ADDR_UNSPECIFIED (host) &&
-          connect (fd, address, length) == 0 &&
-          getsockname (fd, address, &length) == 0;
-  close (fd);
-  return probe_host_of (found ? address : NULL);
+  return probe_host_of (address);
 }
 
 bool

@@ -181,14 +181,13 @@ tell_watcher (const struct rounds *r)
 static void
 tell_node (const struct rounds *r, bool dead, uint64_t time)
 {
-  json_t *request = json_pack ("{s:s, s:b, s:o}", "command", "silence", "dead",
-                               dead, "time", tl_decimal_json (time));
-  json_t *answer = NULL;
+  json_auto_t *request =
+      json_pack ("{s:s, s:b, s:o}", "command", "silence", "dead", dead, "time",
+                 tl_decimal_json (time));
+  json_auto_t *answer = NULL;
   char error[256];
 
   control_ask (r->orders.control, request, TELL, &answer, error, sizeof error);
-  json_decref (answer);
-  json_decref (request);
 }
 
 static void

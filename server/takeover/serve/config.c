@@ -1,5 +1,6 @@
 /* The two parameters of the services, and the small files that they keep. */
 #include "serve/serve.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/record.h"
 #include "query/volume.h"
@@ -13,7 +14,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 struct reading {
   const char *file;
@@ -149,18 +149,16 @@ serve_find_nfs (const char *directory, const char *except, char file[PATH_MAX])
 bool
 serve_write (const char *path, const char *format, ...)
 {
-  int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  AUTO_CLOSE int fd =
+      open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   va_list arguments;
-  int written, error;
+  int written;
 
   if (fd == -1)
     return false;
   va_start (arguments, format);
   written = vdprintf (fd, format, arguments);
   va_end (arguments);
-  error = errno;
-  close (fd);
-  errno = error;
   return written >= 0;
 }
 

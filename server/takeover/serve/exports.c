@@ -2,6 +2,7 @@
 #include "serve/exports.h"
 
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "file/replace.h"
 #include "file/mounts.h"
@@ -90,12 +91,14 @@ static json_t *
 normalize (const char *typed)
 {
   size_t length = strlen (typed);
-  const char **kept = allocate (length + 1, sizeof *kept);
-  char *copy = allocated (strdup (typed)), *rest = copy;
-  char *text = allocate (2 * length + 5, 1), *end = stpcpy (text, ",");
-  char *rights = allocate (length + 2, 1), *last = rights;
+  AUTO_FREE const char **kept = allocate (length + 1, sizeof *kept);
+  AUTO_FREE char *copy = allocated (strdup (typed));
+  char *rest = copy;
+  AUTO_FREE char *text = allocate (2 * length + 5, 1);
+  char *end = stpcpy (text, ",");
+  AUTO_FREE char *rights = allocate (length + 2, 1);
+  char *last = rights;
   unsigned n = 0, flavors = 0;
-  json_t *result;
 
   for (const char *option; (option = strsep (&rest, ",)"));) {
     const char *undone = option;
@@ -116,12 +119,7 @@ normalize (const char *typed)
   for (unsigned i = 0; i < n; i++)
     end = stpcpy (stpcpy (end, kept[i]), ",");
   stpcpy (end, flavors > 1 ? rights : "");
-  result = json_string_nocheck (text);
-  free (kept);
-  free (copy);
-  free (text);
-  free (rights);
-  return result;
+  return json_string_nocheck (text);
 }
 
 /* Of two entries for one client, exportfs takes the first. */
@@ -168,8 +166,8 @@ parse_line (const char **text)
 static void
 read_lines (const char *path, const char *file, struct export_lines *all)
 {
-  FILE *stream = fopen (path, "re");
-  char *text = NULL;
+  AUTO_FCLOSE FILE *stream = fopen (path, "re");
+  AUTO_FREE char *text = NULL;
   unsigned number = 1;
   size_t size;
 
@@ -193,9 +191,6 @@ read_lines (const char *path, const char *file, struct export_lines *all)
       for (; start <= at; start++)
         number += *start == '\n';
     }
-  free (text);
-  if (stream)
-    fclose (stream);
 }
 
 static int
@@ -208,7 +203,7 @@ struct export_lines
 exports_lines (bool of_zfs)
 {
   struct export_lines all = {0};
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
 
   glob (host_path ("/etc/exports"), GLOB_NOCHECK, NULL, &files);
   glob (host_path ("/etc/exports.d/*.exports"), GLOB_APPEND, NULL, &files);
@@ -220,7 +215,6 @@ exports_lines (bool of_zfs)
         (of_zfs || strcmp (file, ZFS_EXPORTS) != 0))
       read_lines (files.gl_pathv[i], file, &all);
   }
-  globfree (&files);
   return all;
 }
 
@@ -305,8 +299,8 @@ copy_mounted (FILE *from, FILE *to)
 {
   struct tl_mount_table mounts =
       tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
-  json_t *points = json_object ();
-  char *line = NULL;
+  json_auto_t *points = json_object ();
+  AUTO_FREE char *line = NULL;
   size_t size;
   bool known;
 
@@ -317,8 +311,6 @@ copy_mounted (FILE *from, FILE *to)
   while (known && getline (&line, &size, from) > 0)
     if (is_mounted (points, line))
       fputs (line, to);
-  free (line);
-  json_decref (points);
   return known && !ferror (from) && !ferror (to);
 }
 
@@ -327,7 +319,7 @@ rewrite (void)
 {
   FILE *from = fopen (host_path (ZFS_EXPORTS), "re"), *to;
   struct tl_replacement with = {.mode = 0666};
-  char *text = NULL;
+  AUTO_FREE char *text = NULL;
   size_t size;
   bool done;
 
@@ -338,23 +330,18 @@ rewrite (void)
   fclose (from);
   fclose (to);
   with.text = allocated (text);
-  done = done && tl_file_replace (AT_FDCWD, host_path (ZFS_EXPORTS), &with) ==
+  return done && tl_file_replace (AT_FDCWD, host_path (ZFS_EXPORTS), &with) ==
                      TL_REPLACE_DONE;
-  free (text);
-  return done;
 }
 
 /* The lock is that of libshare.  A takeover does not wait for it. */
 bool
 exports_drop_stale (void)
 {
-  int lock = open (host_path (ZFS_EXPORTS ".lock"),
-                   O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  bool done;
+  AUTO_CLOSE int lock = open (host_path (ZFS_EXPORTS ".lock"),
+                              O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
   if (lock == -1)
     return errno == ENOENT;
-  done = flock (lock, LOCK_EX | LOCK_NB) == 0 && rewrite ();
-  close (lock);
-  return done;
+  return flock (lock, LOCK_EX | LOCK_NB) == 0 && rewrite ();
 }

@@ -1,5 +1,6 @@
 /* This machine's addresses, links and listeners. */
 #include "serve/serve.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 
 #include <errno.h>
@@ -8,7 +9,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #define CONNECT_LIMIT 50 /* milliseconds */
 
@@ -16,30 +16,27 @@ bool
 serve_rpcbind_listens (void)
 {
   const struct sockaddr_un name = {AF_UNIX, "/run/rpcbind.sock"};
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  bool listens;
+  AUTO_CLOSE int fd =
+      socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
   if (fd == -1)
     return false;
-  listens = connect (fd, (const struct sockaddr *)&name, sizeof name) == 0 ||
-            errno == EAGAIN;
-  close (fd);
-  return listens;
+  return connect (fd, (const struct sockaddr *)&name, sizeof name) == 0 ||
+         errno == EAGAIN;
 }
 
 int
 serve_link_flags (const struct serve_address *address)
 {
-  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), flags = -1;
+  AUTO_CLOSE int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   struct ifreq request = {0};
 
   if (fd == -1)
     return -1;
   memcpy (request.ifr_name, address->interface, IF_NAMESIZE);
-  if (ioctl (fd, SIOCGIFFLAGS, &request) == 0)
-    flags = (unsigned short)request.ifr_flags;
-  close (fd);
-  return flags;
+  if (ioctl (fd, SIOCGIFFLAGS, &request) != 0)
+    return -1;
+  return (unsigned short)request.ifr_flags;
 }
 
 bool
@@ -91,7 +88,7 @@ serve_count_here (const struct serve_addresses *list)
 static enum tl_fact
 dial (union serve_socket at, uint16_t port, bool from_loopback)
 {
-  int fd =
+  AUTO_CLOSE int fd =
       socket (at.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   union serve_socket from = {
       .v6 = {.sin6_family = AF_INET6, .sin6_addr = in6addr_loopback}};
@@ -103,15 +100,12 @@ dial (union serve_socket at, uint16_t port, bool from_loopback)
   if (fd == -1)
     return TL_UNKNOWN;
   at.v4.sin_port = htons (port);
-  if (from_loopback && bind (fd, &from.any, sizeof from) == -1) {
-    close (fd);
+  if (from_loopback && bind (fd, &from.any, sizeof from) == -1)
     return TL_UNKNOWN;
-  }
   error = connect (fd, &at.any, sizeof at) == 0 ? 0 : errno;
   if (error == EINPROGRESS &&
       poll (&(struct pollfd){fd, POLLOUT, 0}, 1, CONNECT_LIMIT) == 1)
     getsockopt (fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error});
-  close (fd);
   return error == 0 ? TL_YES : error == ECONNREFUSED ? TL_NO : TL_UNKNOWN;
 }
 

@@ -7,6 +7,7 @@
 #include "serve/nfs.h"
 #include "serve/exports.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 #include "lib/journal.h"
 #include "file/replace.h"
@@ -204,7 +205,7 @@ static void
 store (const char *path, const char *head, const char *text)
 {
   struct tl_replacement with = {.mode = 0644, .concurrent = true};
-  char *all = allocate (strlen (head) + strlen (text) + 1, 1);
+  AUTO_FREE char *all = allocate (strlen (head) + strlen (text) + 1, 1);
 
   with.text = all;
   stpcpy (stpcpy (all, head), text);
@@ -212,18 +213,16 @@ store (const char *path, const char *head, const char *text)
     unlink (path);
   else if (tl_file_replace (AT_FDCWD, path, &with) != TL_REPLACE_DONE)
     serve_complain (TL_DONE, "cannot write %s: %m", path);
-  free (all);
 }
 
 static void
 store_own (const struct plan *plan)
 {
-  char *own = own_text (plan);
+  AUTO_FREE char *own = own_text (plan);
 
   if (own[0])
     mkdir ("/etc/exports.d", 0755);
   store (OWN_EXPORTS, "# Do not edit: see twinlog-services(7).\n", own);
-  free (own);
 }
 
 /* RECORD has the "cause", any lacking "result" and its "retries", and the
@@ -323,7 +322,8 @@ void
 nfs_exports_repair (const struct serve_config *config, bool changed)
 {
   struct plan plan = begin (config, false);
-  json_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL), *cause;
+  json_auto_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL),
+              *cause = NULL;
   const json_t *before = json_object_get (record, "cause");
   json_int_t table = nfs_table_stamp ();
   bool untouched =
@@ -345,8 +345,6 @@ nfs_exports_repair (const struct serve_config *config, bool changed)
     store_record (json_pack ("{s:O*}", "cause", cause));
   else if (is_retry_due (record))
     apply (&plan, false, number_in (record, "retries") + 1);
-  json_decref (cause);
-  json_decref (record);
   end (&plan);
 }
 
@@ -354,14 +352,13 @@ const char *
 nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE], bool *missing)
 {
   static char detail[HEALTH_DETAIL_SIZE];
-  json_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL);
+  json_auto_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL);
   const json_t *worst =
       json_object_get (record, "result") ?: json_object_get (record, "cause");
 
   snprintf (detail, sizeof detail, "%s", text_in (worst, "detail"));
   snprintf (advice, HEALTH_ADVICE_SIZE, "%s", text_in (worst, "advice"));
   *missing = status_is_true (worst, "missing");
-  json_decref (record);
   return detail[0] ? detail : NULL;
 }
 

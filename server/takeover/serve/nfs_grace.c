@@ -3,6 +3,7 @@
  * that have finished reclaiming (utils/nfsdcld/sqlite.c in nfs-utils).
  */
 #include "serve/nfs.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 
 #include <fcntl.h>
@@ -59,7 +60,7 @@ static void
 name_awaited (char name[HEALTH_NAME_SIZE], const char *id, int state)
 {
   int fd = openat (state, NFS_ADDRESSES, O_RDONLY | O_CLOEXEC);
-  FILE *list = fd == -1 ? NULL : fdopen (fd, "r");
+  AUTO_FCLOSE FILE *list = fd == -1 ? NULL : fdopen (fd, "r");
   char line[INET6_ADDRSTRLEN + NFS_ID_SIZE + 1];
   const char *address = "";
 
@@ -73,8 +74,6 @@ name_awaited (char name[HEALTH_NAME_SIZE], const char *id, int state)
     }
   }
   nfs_name_client (name, id, address);
-  if (list)
-    fclose (list);
 }
 
 static bool
@@ -89,24 +88,20 @@ is_committing (int state)
 static bool
 copy_database (int state)
 {
-  int fd = openat (state, NFS_DATABASE, O_RDONLY | O_CLOEXEC), copy = -1;
+  AUTO_CLOSE int fd = openat (state, NFS_DATABASE, O_RDONLY | O_CLOEXEC),
+                 copy = -1;
   unsigned char before[HEADER], after[HEADER];
   struct stat is;
-  bool whole;
 
   if (fd == -1)
     return false;
   if (pread (fd, before, HEADER, 0) == HEADER && !is_committing (state) &&
       fstat (fd, &is) == 0 && is.st_size <= DATABASE_MAX)
     copy = open (COPY, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  whole = copy != -1 &&
-          sendfile (copy, fd, NULL, (size_t)is.st_size) == is.st_size &&
-          !is_committing (state) && pread (fd, after, HEADER, 0) == HEADER &&
-          memcmp (before, after, HEADER) == 0;
-  close (fd);
-  if (copy != -1)
-    close (copy);
-  return whole;
+  return copy != -1 &&
+         sendfile (copy, fd, NULL, (size_t)is.st_size) == is.st_size &&
+         !is_committing (state) && pread (fd, after, HEADER, 0) == HEADER &&
+         memcmp (before, after, HEADER) == 0;
 }
 
 /* NULL if the tables are not those of a grace period. */

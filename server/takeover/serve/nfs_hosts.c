@@ -3,6 +3,7 @@
  */
 #include "serve/nfs.h"
 #include "serve/exports.h"
+#include "lib/cleanup.h"
 #include "lib/run.h"
 
 #include <fcntl.h>
@@ -36,20 +37,19 @@ print_addresses (const char *const *argv)
 static void
 learn (struct nfs_hosts *hosts, const char *name, char *output)
 {
-  json_t *addresses = json_object ();
+  json_auto_t *addresses = json_object ();
 
   for (const char *address; (address = strsep (&output, " ")) && address[0];)
     json_object_set_new (addresses, address, json_true ());
   if (!json_equal (addresses, json_object_get (hosts->known, name)))
     json_object_set (hosts->known, name, addresses);
   json_object_del (hosts->unresolved, name);
-  json_decref (addresses);
 }
 
 static json_t *
 configured_names (void)
 {
-  struct export_lines lines = exports_lines (true);
+  AUTO (exports_clear) struct export_lines lines = exports_lines (true);
   json_t *names = json_object (), *options;
   const char *client;
 
@@ -57,7 +57,6 @@ configured_names (void)
     json_object_foreach (line->clients, client, options)
       if (exports_is_name (client) && client[0] != '@')
         json_object_set_new (names, client, json_true ());
-  exports_clear (&lines);
   return names;
 }
 
@@ -97,33 +96,27 @@ look_up (struct nfs_hosts *hosts, struct run how)
 static json_t *
 load_known (int state)
 {
-  FILE *file = fdopen (
+  AUTO_FCLOSE FILE *file = fdopen (
       openat (state, NFS_HOSTS, O_RDONLY | O_NOFOLLOW | O_CLOEXEC), "r");
   json_t *known = file ? json_loadf (file, 0, NULL) : NULL;
 
-  if (file)
-    fclose (file);
   return known ?: json_object ();
 }
 
 struct nfs_hosts
 nfs_hosts_look_up (const struct serve_config *config, bool hurry)
 {
-  int state = serve_state_open (config);
-  json_t *before = load_known (state);
+  AUTO_CLOSE int state = serve_state_open (config);
+  json_auto_t *before = load_known (state);
   struct nfs_hosts hosts = {.names = configured_names (),
                             .known = json_copy (before)};
-  char *text;
+  AUTO_FREE char *text = NULL;
 
   look_up (&hosts, hurry ? (struct run){.env = NFS_QUICK_DNS, .limit = 12000}
                          : (struct run){.limit = NFS_DNS_LIMIT});
   text = json_dumps (hosts.known, 0);
   if (text && !json_equal (before, hosts.known))
     nfs_store (state, NFS_HOSTS, text);
-  free (text);
-  json_decref (before);
-  if (state != -1)
-    close (state);
   return hosts;
 }
 

@@ -2,6 +2,7 @@
  * limit, and the next server would wait for it for a whole grace period.
  */
 #include "serve/nfs.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 
@@ -87,27 +88,23 @@ is_remote (const char *address, const struct ifaddrs *ours)
 static enum tl_fact
 read_holdings (const char *directory)
 {
-  char path[PATH_MAX], *line = NULL;
-  enum tl_fact holds = TL_NO;
+  char path[PATH_MAX];
+  AUTO_FREE char *line = NULL;
   size_t size;
-  FILE *states;
+  AUTO_FCLOSE FILE *states = NULL;
 
   snprintf (path, sizeof path, "%s/states", directory);
   states = fopen (path, "re");
   if (!states)
     return TL_UNKNOWN;
-  while (holds == TL_NO && getline (&line, &size, states) > 0) {
+  while (getline (&line, &size, states) > 0) {
     int end = 0;
 
     sscanf (line, "- %*s { type: open, access: %*[-rw], deny: --,%n", &end);
     if (end == 0)
-      holds = TL_YES;
+      return TL_YES;
   }
-  if (holds == TL_NO && !feof (states))
-    holds = TL_UNKNOWN;
-  free (line);
-  fclose (states);
-  return holds;
+  return feof (states) ? TL_NO : TL_UNKNOWN;
 }
 
 /* The format is that of client_info_show in fs/nfsd/nfs4state.c, which escapes
@@ -144,12 +141,10 @@ read_client (struct client *client, const char *directory)
 static void
 flush_records (int state)
 {
-  int fd = openat (state, "cld", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  AUTO_CLOSE int fd = openat (state, "cld", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-  if (fd != -1) {
+  if (fd != -1)
     fsync (fd);
-    close (fd);
-  }
 }
 
 /* The kernel expires unconditionally, and the previous expiry may have waited
@@ -224,8 +219,8 @@ nfs_check_leases (const struct serve_config *config, struct tl_expiry *expiry,
                   int state, struct health_silent *silent)
 {
   struct tl_nfs_server server = look_at_server (config);
-  struct tl_nfs_client *all;
-  glob_t found = {0};
+  AUTO_FREE struct tl_nfs_client *all = NULL;
+  AUTO (globfree) glob_t found = {0};
   char *text = NULL;
 
   silent->count = 0;
@@ -241,7 +236,5 @@ nfs_check_leases (const struct serve_config *config, struct tl_expiry *expiry,
       if (tl_expiry_is_due (expiry, &server, &all[i]))
         expire (config, expiry, found.gl_pathv[i], state);
   }
-  free (all);
-  globfree (&found);
   return text;
 }

@@ -3,6 +3,7 @@
  */
 #include "serve/nfs.h"
 #include "serve/exports.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 
 #include <dirent.h>
@@ -14,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define TERM_POLLS 500 /* of 20 ms, before SIGKILL */
 
@@ -71,20 +71,16 @@ is_in_this_unit (pid_t pid)
 static pid_t
 find (enum nfs_part daemon)
 {
-  DIR *all = opendir ("/proc");
+  AUTO_CLOSEDIR DIR *all = opendir ("/proc");
   const struct dirent *entry;
-  pid_t found = 0;
 
-  if (!all)
-    return 0;
-  while (!found && (entry = readdir (all))) {
+  while (all && (entry = readdir (all))) {
     pid_t pid = (pid_t)strtol (entry->d_name, NULL, 10);
 
     if (pid > 0 && state_of (pid, daemon) && is_in_this_unit (pid))
-      found = pid;
+      return pid;
   }
-  closedir (all);
-  return found;
+  return 0;
 }
 
 bool
@@ -142,7 +138,7 @@ ask_port (unsigned program)
                            htonl (programs[program].version),
                            htonl (IPPROTO_TCP),
                            0};
-  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), port = SILENT;
+  AUTO_CLOSE int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   struct pollfd answer = {.fd = fd, .events = POLLIN};
   uint32_t reply[7];
 
@@ -153,12 +149,11 @@ ask_port (unsigned program)
     ssize_t n = recv (fd, reply, sizeof reply, MSG_DONTWAIT);
 
     if (n == -1 && errno == ECONNREFUSED && !serve_rpcbind_listens ())
-      port = REFUSED;
+      return REFUSED;
     if (n == sizeof reply && reply[2] == 0 && reply[5] == 0)
-      port = (uint16_t)ntohl (reply[6]);
+      return (uint16_t)ntohl (reply[6]);
   }
-  close (fd);
-  return port;
+  return SILENT;
 }
 
 /* An rpcbind that was killed returns with no registrations, or with old ones.

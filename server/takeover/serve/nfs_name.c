@@ -5,6 +5,7 @@
  * own.
  */
 #include "serve/nfs.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/record.h"
 
@@ -63,7 +64,7 @@ void
 nfs_name_choose (const struct serve_config *config, char name[SIZE])
 {
   struct serve_addresses recorded;
-  int state;
+  AUTO_CLOSE int state = -1;
 
   if (is_chosen (name))
     return;
@@ -72,8 +73,6 @@ nfs_name_choose (const struct serve_config *config, char name[SIZE])
     snprintf (name, SIZE, "twinlog-%s", config->addresses.at[0].text);
   serve_write (CHOSEN, "%s\n", name);
   nfs_name_record (config, state);
-  if (state != -1)
-    close (state);
 }
 
 void

@@ -3,6 +3,7 @@
  */
 #include "serve/nfs.h"
 #include "serve/exports.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 
 #include <errno.h>
@@ -174,7 +175,7 @@ serve_state_measure (const struct serve_config *config)
 {
   char path[PATH_MAX], *rest;
   enum fault fault;
-  int fd;
+  AUTO_CLOSE int fd = -1;
 
   memcpy (path, config->nfs, sizeof path);
   fd = open_existing (path, &rest);
@@ -184,8 +185,6 @@ serve_state_measure (const struct serve_config *config)
     errno = ENOENT;
   }
   note (config, fault);
-  if (fd != -1)
-    close (fd);
 }
 
 const char *
@@ -231,19 +230,16 @@ open_on_pool (const struct serve_config *config, int *directory)
 static bool
 has_pool (const struct serve_config *config)
 {
-  json_t *exports = exports_configured (true), *clients;
+  json_auto_t *exports = exports_configured (true);
+  json_t *clients;
   const char *directory;
   bool mounted = false;
 
   json_object_foreach (exports, directory, clients) {
-    int fd = open (directory, NFS_DIRECTORY);
+    AUTO_CLOSE int fd = open (directory, NFS_DIRECTORY);
 
-    if (fd != -1) {
-      mounted |= is_on_pool (fd);
-      close (fd);
-    }
+    mounted |= fd != -1 && is_on_pool (fd);
   }
-  json_decref (exports);
   return mounted &&
          access (host_path ("/dev/disk/by-id/twinlog-%s", config->volume),
                  F_OK) == 0;
@@ -267,19 +263,18 @@ enter_ram (const struct serve_config *config, int pool)
 static int
 prepare_in_ram (void)
 {
-  int fd = open (NFS_RAM, NFS_DIRECTORY), status = TL_DONE;
+  AUTO_CLOSE int fd = open (NFS_RAM, NFS_DIRECTORY);
 
   if (fd == -1 || !nfs_state_fill (fd))
-    status = serve_complain (TL_FAILED, "cannot prepare " NFS_RAM ": %m");
-  if (fd != -1)
-    close (fd);
-  return status;
+    return serve_complain (TL_FAILED, "cannot prepare " NFS_RAM ": %m");
+  return TL_DONE;
 }
 
 int
 serve_state_prepare (const struct serve_config *config)
 {
-  int pool, status = TL_DONE;
+  AUTO_CLOSE int pool = -1;
+  int status = TL_DONE;
   enum fault fault;
 
   if (nfs_is_in_ram ())
@@ -293,8 +288,6 @@ serve_state_prepare (const struct serve_config *config)
                              advice_for (config, OFF_POOL));
   else if (fault != SOUND)
     status = enter_ram (config, fault == FOREIGN ? -1 : pool);
-  if (pool != -1)
-    close (pool);
   return status == TL_DONE && nfs_is_in_ram () ? prepare_in_ram () : status;
 }
 
@@ -304,7 +297,8 @@ serve_state_prepare (const struct serve_config *config)
 int
 serve_state_move (const struct serve_config *config)
 {
-  int pool, status;
+  AUTO_CLOSE int pool = -1;
+  int status;
   enum fault fault = open_on_pool (config, &pool);
 
   if (!nfs_is_in_ram ()) {
@@ -317,8 +311,6 @@ serve_state_move (const struct serve_config *config)
   } else
     status = serve_complain (TL_FAILED, "the clients' records stay in RAM: %s",
                              advice_for (config, fault ?: fault_of_errno ()));
-  if (pool != -1)
-    close (pool);
   return status;
 }
 

@@ -4,6 +4,7 @@
  */
 #include "serve/nfs.h"
 #include "file/replace.h"
+#include "lib/cleanup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -19,20 +20,6 @@
 #define PARTIAL NFS_RAM ".partial"
 #define COPY ".copy" /* rpc.statd ignores names with a leading dot */
 #define READ (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
-
-/* Close those that are open, keep errno, and return RESULT. */
-static bool
-finish (int one, int other, bool result)
-{
-  int error = errno;
-
-  if (one != -1)
-    close (one);
-  if (other != -1)
-    close (other);
-  errno = error;
-  return result;
-}
 
 /* The original may have been given away by a chown -R. */
 static bool
@@ -78,17 +65,17 @@ fill_copy (int out, const void *context)
 static bool
 copy_file (int from, int to, const char *name)
 {
-  struct copy copy = {openat (from, name, READ), to};
+  AUTO_CLOSE int original = openat (from, name, READ);
+  struct copy copy = {original, to};
   struct tl_replacement with = {.finish = fill_copy,
                                 .context = &copy,
                                 .mode = 0600,
                                 .durability = TL_DURABLE_CONTENTS,
                                 .temporary = COPY};
 
-  if (copy.original == -1)
+  if (original == -1)
     return errno == ENOENT; /* sm-notify has deleted it */
-  return finish (copy.original, -1,
-                 tl_file_replace (to, name, &with) == TL_REPLACE_DONE);
+  return tl_file_replace (to, name, &with) == TL_REPLACE_DONE;
 }
 
 static bool
@@ -102,16 +89,13 @@ static bool
 each_file (int directory, int other, bool (*act) (int, int, const char *))
 {
   int fd = openat (directory, ".", READ);
-  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  AUTO_CLOSEDIR DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
-  bool good = true;
+  bool good = all;
 
-  if (!all)
-    return false;
   while (good && (entry = readdir (all)))
     if (entry->d_type == DT_REG && entry->d_name[0] != '.')
       good = act (directory, other, entry->d_name);
-  closedir (all);
   return good;
 }
 
@@ -119,16 +103,15 @@ each_file (int directory, int other, bool (*act) (int, int, const char *))
 bool
 nfs_copy_directory (int from, int to, const char *name)
 {
-  int in = openat (from, name, READ | O_DIRECTORY), out = -1;
+  AUTO_CLOSE int in = openat (from, name, READ | O_DIRECTORY), out = -1;
 
   if (in == -1)
     return errno == ENOENT;
   if (mkdirat (to, name, 0700) == 0 || errno == EEXIST)
     out = openat (to, name, READ | O_DIRECTORY);
-  return finish (in, out,
-                 out != -1 && set_owner (out, name) &&
-                     each_file (out, in, remove_surplus) &&
-                     each_file (in, out, copy_file) && fsync (out) == 0);
+  return out != -1 && set_owner (out, name) &&
+         each_file (out, in, remove_surplus) &&
+         each_file (in, out, copy_file) && fsync (out) == 0;
 }
 
 /* The directory of serve-nfs= may also have files that are not ours. */
@@ -176,21 +159,20 @@ nfs_is_in_ram (void)
 bool
 nfs_ram_enter (int pool)
 {
-  int ram;
+  AUTO_CLOSE int ram = -1;
 
   remove_partial ();
   ram = mkdir (PARTIAL, 0700) == 0 ? open (PARTIAL, READ) : -1;
-  return finish (ram, -1,
-                 ram != -1 && (pool == -1 || copy_state (pool, ram)) &&
-                     rename (PARTIAL, NFS_RAM) == 0);
+  return ram != -1 && (pool == -1 || copy_state (pool, ram)) &&
+         rename (PARTIAL, NFS_RAM) == 0;
 }
 
 bool
 nfs_ram_leave (int pool)
 {
-  int ram = open (NFS_RAM, READ);
+  AUTO_CLOSE int ram = open (NFS_RAM, READ);
 
-  if (!finish (ram, -1, ram != -1 && copy_state (ram, pool)))
+  if (ram == -1 || !copy_state (ram, pool))
     return false;
   nfs_ram_discard ();
   return true;

@@ -2,6 +2,7 @@
  * records of rpc.statd.
  */
 #include "serve/nfs.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 
@@ -63,7 +64,7 @@ static bool
 transfer (int from, int to, enum transfer how, const struct passwd *user)
 {
   int fd = openat (from, ".", NFS_DIRECTORY);
-  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  AUTO_CLOSEDIR DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
   bool good = true;
 
@@ -83,7 +84,6 @@ transfer (int from, int to, enum transfer how, const struct passwd *user)
     if (good && how == MOVE)
       unlinkat (from, name, 0);
   }
-  closedir (all);
   return good;
 }
 
@@ -94,20 +94,17 @@ transfer (int from, int to, enum transfer how, const struct passwd *user)
 static bool
 renumber (int statd)
 {
-  int fd =
+  AUTO_CLOSE int fd =
       openat (statd, "state", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
   uint32_t number;
-  bool good;
 
   if (fd == -1)
     return false;
   if (nfs_is_in_ram () || read (fd, &number, sizeof number) != sizeof number)
     number = (uint32_t)(time (NULL) % (1 << 28)) * 4;
   number = (number + 4) % (1U << 30) | 1;
-  good = pwrite (fd, &number, sizeof number, 0) == sizeof number &&
+  return pwrite (fd, &number, sizeof number, 0) == sizeof number &&
          fsync (fd) == 0;
-  close (fd);
-  return good;
 }
 
 /* rpc.statd runs as the owner of sm, whose id may differ between the machines.
@@ -118,24 +115,16 @@ bool
 nfs_state_fill (int directory)
 {
   const struct passwd *user = nfs_statd_user ();
-  int statd = nfs_make_directory (directory, "statd", 0755);
-  int recent = nfs_make_directory (statd, RECENT, 0700);
-  int queue = make_records (statd, "sm.bak", user);
-  int holders = make_records (statd, "sm", user);
-  int cld = nfs_make_directory (directory, "cld", 0700);
-  const int all[] = {cld, statd, recent, queue, holders};
-  bool good = recent != -1 && queue != -1 && holders != -1 &&
-              transfer (recent, queue, MOVE, user) &&
-              transfer (holders, queue, MOVE, user) &&
-              transfer (queue, recent, LINK, user) && cld != -1 &&
-              renumber (statd);
-  int error = errno;
+  AUTO_CLOSE int statd = nfs_make_directory (directory, "statd", 0755);
+  AUTO_CLOSE int recent = nfs_make_directory (statd, RECENT, 0700);
+  AUTO_CLOSE int queue = make_records (statd, "sm.bak", user);
+  AUTO_CLOSE int holders = make_records (statd, "sm", user);
+  AUTO_CLOSE int cld = nfs_make_directory (directory, "cld", 0700);
 
-  for (size_t i = 0; i < countof (all); i++)
-    if (all[i] != -1)
-      close (all[i]);
-  errno = error;
-  return good;
+  return recent != -1 && queue != -1 && holders != -1 &&
+         transfer (recent, queue, MOVE, user) &&
+         transfer (holders, queue, MOVE, user) &&
+         transfer (queue, recent, LINK, user) && cld != -1 && renumber (statd);
 }
 
 /* If the kernel's server stops while rpc.statd runs, rpc.statd deletes the
@@ -145,20 +134,17 @@ void
 serve_state_remember (int directory)
 {
   int fd = openat (directory, "statd/sm", NFS_DIRECTORY | O_NOFOLLOW);
-  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  AUTO_CLOSEDIR DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
   char link[PATH_MAX];
 
-  if (!all)
-    return;
-  while ((entry = readdir (all))) {
+  while (all && (entry = readdir (all))) {
     snprintf (link, sizeof link, "statd/" RECENT "/%s", entry->d_name);
     /* rpc.statd writes NAME.new, and renames it. */
     if (fnmatch ("!(*.new|.*)", entry->d_name, FNM_EXTMATCH) == 0 &&
         linkat (fd, entry->d_name, directory, link, 0) == -1 && errno == ENOSPC)
       break;
   }
-  closedir (all);
 }
 
 /* The removal of a record's other link has set its ctime. */
@@ -166,15 +152,12 @@ void
 serve_state_forget (int directory)
 {
   int fd = openat (directory, "statd/" RECENT, NFS_DIRECTORY | O_NOFOLLOW);
-  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  AUTO_CLOSEDIR DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
   struct stat is;
 
-  if (!all)
-    return;
-  while ((entry = readdir (all)))
+  while (all && (entry = readdir (all)))
     if (fstatat (fd, entry->d_name, &is, AT_SYMLINK_NOFOLLOW) == 0 &&
         is.st_nlink == 1 && is.st_ctime < time (NULL) - RECLAIM_SECONDS)
       unlinkat (fd, entry->d_name, 0);
-  closedir (all);
 }

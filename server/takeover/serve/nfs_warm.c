@@ -8,6 +8,7 @@
  */
 #include "serve/nfs.h"
 #include "serve/connections.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 
@@ -74,12 +75,10 @@ awaits_mountd (void)
   bool awaits = false;
 
   for (size_t i = 0; i < countof (caches) && !awaits; i++) {
-    int fd = open (host_path ("/proc/net/rpc/%s/channel", caches[i]),
-                   O_RDONLY | O_CLOEXEC);
+    AUTO_CLOSE int fd = open (host_path ("/proc/net/rpc/%s/channel", caches[i]),
+                              O_RDONLY | O_CLOEXEC);
 
     awaits = poll (&(struct pollfd){fd, POLLIN, 0}, 1, 0) == 1;
-    if (fd != -1)
-      close (fd);
   }
   return awaits;
 }

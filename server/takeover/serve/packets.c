@@ -1,5 +1,6 @@
 /* The packets by which machines learn of a move. */
 #include "serve/serve.h"
+#include "lib/cleanup.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -11,17 +12,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
-
-/* Close FD, keep errno, and return RESULT. */
-static bool
-finish (int fd, bool result)
-{
-  int error = errno;
-
-  close (fd);
-  errno = error;
-  return result;
-}
 
 /* An ARP request for the address itself: RFC 5227, sections 2.1.1 and 2.3. */
 static bool
@@ -68,7 +58,8 @@ send_v6 (const struct serve_address *address, const char *hardware, bool probe)
   struct sockaddr_in6 all = {.sin6_family = AF_INET6,
                              .sin6_scope_id =
                                  if_nametoindex (address->interface)};
-  int fd = socket (AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
+  AUTO_CLOSE int fd =
+      socket (AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
   const int hops = 255, loop = 0;
 
   inet_pton (AF_INET6, "ff02::1", &all.sin6_addr);
@@ -77,26 +68,25 @@ send_v6 (const struct serve_address *address, const char *hardware, bool probe)
   packet.advert.nd_na_target = address->ip.v6.sin6_addr;
   memcpy (packet.hardware, hardware, ETH_ALEN);
   return fd != -1 &&
-         finish (fd, setsockopt (fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops,
-                                 sizeof hops) == 0 &&
-                         setsockopt (fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP,
-                                     &loop, sizeof loop) == 0 &&
-                         (!probe ||
-                          sendto (fd, &packet, sizeof packet.advert, 0,
-                                  (struct sockaddr *)&all, sizeof all) != -1) &&
-                         sendto (fd, &packet, sizeof packet, 0,
-                                 (struct sockaddr *)&all, sizeof all) != -1);
+         setsockopt (fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops,
+                     sizeof hops) == 0 &&
+         setsockopt (fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, &loop,
+                     sizeof loop) == 0 &&
+         (!probe || sendto (fd, &packet, sizeof packet.advert, 0,
+                            (struct sockaddr *)&all, sizeof all) != -1) &&
+         sendto (fd, &packet, sizeof packet, 0, (struct sockaddr *)&all,
+                 sizeof all) != -1;
 }
 
 bool
 serve_find_hardware (const struct serve_address *address,
                      char hardware[ETH_ALEN])
 {
-  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  AUTO_CLOSE int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   struct ifreq request = {0};
 
   memcpy (request.ifr_name, address->interface, IF_NAMESIZE);
-  if (fd == -1 || !finish (fd, ioctl (fd, SIOCGIFHWADDR, &request) == 0))
+  if (fd == -1 || ioctl (fd, SIOCGIFHWADDR, &request) != 0)
     return false;
   if (request.ifr_hwaddr.sa_family != ARPHRD_ETHER) {
     errno = EOPNOTSUPP;
@@ -263,14 +253,14 @@ serve_tickle (const union serve_socket *server,
                        .th_win = htons (1024)};
   uint32_t sum = sum_address (server) + sum_address (client) + IPPROTO_TCP +
                  sizeof ack + sum_words (&ack, sizeof ack);
-  int fd = socket (server->any.sa_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP);
+  AUTO_CLOSE int fd =
+      socket (server->any.sa_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP);
   union serve_socket from = *server, to = *client;
 
   while (sum >> 16)
     sum = (sum & 0xffff) + (sum >> 16);
   ack.th_sum = htons ((uint16_t)~sum);
   from.v4.sin_port = to.v4.sin_port = 0; /* a raw socket has no ports */
-  return fd != -1 && finish (fd, bind (fd, &from.any, sizeof from) == 0 &&
-                                     sendto (fd, &ack, sizeof ack, 0, &to.any,
-                                             sizeof to) != -1);
+  return fd != -1 && bind (fd, &from.any, sizeof from) == 0 &&
+         sendto (fd, &ack, sizeof ack, 0, &to.any, sizeof to) != -1;
 }

@@ -1,6 +1,7 @@
 /* The settings of nfs.conf(5), as nfsconf(8) merges them. */
 #include "serve/serve.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 
@@ -62,11 +63,10 @@ serve_setting (const char *name, const char *preset)
     if (strcasecmp (found, name) != 0)
       continue;
     if (value[0] == '$') { /* only --get expands a variable */
-      struct run run = nfsconf ("--get", section, key);
+      AUTO (run_clear) struct run run = nfsconf ("--get", section, key);
 
       snprintf (value, sizeof value, "%.*s", (int)strcspn (run.output, "\n"),
                 run.output);
-      run_clear (&run);
     }
     return value[0] ? value : preset;
   }
@@ -136,7 +136,7 @@ serve_nfs_would_listen (const struct serve_address *address)
 {
   bool v6 = address->ip.any.sa_family == AF_INET6, listens = false;
   const char *any = v6 ? "::" : "0.0.0.0";
-  char *list = allocated (strdup (serve_setting ("nfsd host", any)));
+  AUTO_FREE char *list = allocated (strdup (serve_setting ("nfsd host", any)));
   char *rest = list, early[8];
 
   host_line (host_path ("/proc/sys/net/ipv%d/ip_nonlocal_bind", v6 ? 6 : 4),
@@ -148,6 +148,5 @@ serve_nfs_would_listen (const struct serve_address *address)
         strcmp (host, any) == 0 ||
         (early[0] == '1' && (name || strcasecmp (host, address->text) == 0));
   }
-  free (list);
   return listens;
 }

@@ -3,6 +3,7 @@
  * nfs-server, and would thereby stop our server.
  */
 #include "serve/serve.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "query/volume.h"
 
@@ -25,19 +26,14 @@ serve_end_pending (const char *volume)
 {
   const char *path = host_path (SERVE_PENDING, volume);
   char why[TL_WHY];
-  bool flushed;
-  int directory;
+  AUTO_CLOSE int directory = -1;
 
   if (!serve_is_pending (volume))
     return true;
   if (unlink (path) == -1)
     return errno == ENOENT;
   directory = tl_file_directory (path, why);
-  if (directory == -1)
-    return false;
-  flushed = fsync (directory) == 0;
-  close (directory);
-  return flushed;
+  return directory != -1 && fsync (directory) == 0;
 }
 
 #define EXPORTS_UNIT "twinlog-exports.service"

@@ -1,6 +1,7 @@
 /* Starts and stops the units of the serving target. */
 #include "serve/units.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/journal.h"
 #include "serve/serve.h"
@@ -90,7 +91,7 @@ bool
 units_start (const char *volume)
 {
   const char *const *start = WORDS ("start", UNLESS_STOPPING);
-  struct units u;
+  AUTO (units_clear) struct units u = {};
   bool started;
 
   if (!list (volume, &u))
@@ -104,7 +105,6 @@ units_start (const char *volume)
   for (unsigned i = 0; i < u.n; i++)
     tell (WORDS ("start", UNLESS_STOPPING, "--no-block"),
           &(struct units){&u.at[i], 1}, UNNEEDED, ~RUNNING, 0);
-  units_clear (&u);
   return started;
 }
 
@@ -177,30 +177,25 @@ await_added (const char *volume, struct units *u)
 bool
 units_stop (const char *volume)
 {
-  struct units u;
-  bool stopped;
+  AUTO (units_clear) struct units u = {};
 
   if (!list (volume, &u))
     return false;
   if (has (&u, UNNEEDED | UNIT_NEEDED, ANY)) {
     begin_stop (volume, &u);
-    stopped = stop_nfs (volume, &u, 0) && await_added (volume, &u) &&
-              stop_needed (volume, &u, 0);
-  } else
-    stopped = tell (WORDS ("stop"), &u, ANY, ANY, 0) == 0;
-  units_clear (&u);
-  return stopped;
+    return stop_nfs (volume, &u, 0) && await_added (volume, &u) &&
+           stop_needed (volume, &u, 0);
+  }
+  return tell (WORDS ("stop"), &u, ANY, ANY, 0) == 0;
 }
 
 bool
 units_stop_rest (const char *volume)
 {
-  struct units u;
-  bool stopped = list (volume, &u) && stop_nfs (volume, &u, UNIT_LIMIT) &&
-                 stop_needed (volume, &u, AFTER_KILL);
+  AUTO (units_clear) struct units u = {};
 
-  units_clear (&u);
-  return stopped;
+  return list (volume, &u) && stop_nfs (volume, &u, UNIT_LIMIT) &&
+         stop_needed (volume, &u, AFTER_KILL);
 }
 
 /* At a shutdown the address has a job too, for which a service that is ordered

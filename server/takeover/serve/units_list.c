@@ -1,6 +1,7 @@
 /* Asks systemd for the units of the serving target. */
 #include "serve/units.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/record.h"
 #include "lib/run.h"
 
@@ -77,7 +78,7 @@ take_properties (struct unit *unit, const char *text)
 static bool
 describe (struct units *units)
 {
-  const char **argv = allocate (units->n + 5, sizeof *argv), *text;
+  AUTO_FREE const char **argv = allocate (units->n + 5, sizeof *argv);
   struct run run = {.argv = argv, .limit = SHOW_LIMIT, .stderr_apart = true};
   unsigned n = 0;
 
@@ -89,10 +90,9 @@ describe (struct units *units)
   for (unsigned i = 0; i < units->n; i++)
     argv[4 + i] = units->at[i].name;
   run_one (&run);
-  for (text = run.output; n < units->n && text[0]; n++)
+  for (const char *text = run.output; n < units->n && text[0]; n++)
     text = take_properties (&units->at[n], text);
   run_clear (&run);
-  free (argv);
   return run.status == 0 && n == units->n;
 }
 

@@ -1,6 +1,7 @@
 /* What the stop of the serving target takes with it. */
 #include "serve/units.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 
@@ -35,9 +36,11 @@ add_name (struct stopped_units *u, const char *name)
 static void
 add_followers (struct stopped_units *u, const char *names)
 {
-  const char **argv = allocate (strlen (names) + 6, sizeof *argv);
+  AUTO_FREE const char **argv = allocate (strlen (names) + 6, sizeof *argv);
+  AUTO (run_clear)
   struct run run = {.argv = argv, .limit = SHOW_LIMIT, .stderr_apart = true};
-  char *copy = allocated (strdup (names)), *found, *rest;
+  AUTO_FREE char *copy = allocated (strdup (names)), *found = NULL;
+  char *rest;
   unsigned n = 5;
 
   memcpy (argv, WORDS ("systemctl", "show", "-P", FOLLOWERS, "--"),
@@ -50,17 +53,13 @@ add_followers (struct stopped_units *u, const char *names)
   rest = found = units_names_in (run.output);
   for (const char *name; (name = strsep (&rest, " "));)
     add_name (u, name);
-  run_clear (&run);
-  free (found);
-  free (copy);
-  free (argv);
 }
 
 static void
 ask (struct stopped_units *u)
 {
   char target[UNIT_NAME_SIZE];
-  struct units wanted;
+  AUTO (units_clear) struct units wanted = {};
 
   if (u->names)
     return;
@@ -75,7 +74,6 @@ ask (struct stopped_units *u)
     u->added |= fnmatch ("twinlog-*@*", wanted.at[i].name, 0) != 0 &&
                 fnmatch ("*.timer", wanted.at[i].name, 0) != 0;
   }
-  units_clear (&wanted);
   for (size_t done = 1, end; !u->unknown && done < (end = strlen (u->names));
        done = end)
     add_followers (u, u->names + done);
