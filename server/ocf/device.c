@@ -4,6 +4,7 @@
 #include "attach/attach.h"
 #include "attach/device.h"
 #include "attach/lock.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "machine/disks/leftover.h"
 
@@ -87,7 +88,7 @@ static void
 name_reservations (const char *volume, struct scan *scan)
 {
   char line[DISK_PATH_SIZE];
-  struct resource r;
+  AUTO (resource_close) struct resource r = {};
 
   resource_open (&r, volume);
   for (unsigned p = 0; p < scan->n; p++)
@@ -96,7 +97,6 @@ name_reservations (const char *volume, struct scan *scan)
                        &scan->pools[p],
                        earlier (ocf_time_left () / 8, KEYS_LIMIT) + 1, line))
       tl_log (TL_WARNING, "%s", line);
-  resource_close (&r);
 }
 
 /* ZFS partitions each disk that it is given.  If the other machine did that
@@ -106,12 +106,11 @@ static void
 look_at_disks (const char *volume)
 {
   int64_t limit = earlier (ocf_time_left () / 2, LEFTOVER_LIMIT);
-  struct scan scan = {0};
+  AUTO (scan_clear) struct scan scan = {0};
   char said[OCF_LINE];
 
   scan_disks ("/dev/disk/by-id", true, limit, &scan);
   name_reservations (volume, &scan);
-  scan_clear (&scan);
   /* The import finds the partitions only by their links. */
   ocf_run ((const char *[]){"udevadm", "settle", NULL}, limit / 2 + 1, said);
 }
@@ -142,20 +141,18 @@ static int
 stop (const char *volume)
 {
   char said[OCF_LINE] = "the device is still there";
-  int status = OCF_SUCCESS;
-  struct resource r;
+  AUTO (resource_close) struct resource r = {};
 
   resource_open (&r, volume);
-  while (status == OCF_SUCCESS && device_find (volume) != DEVICE_NONE) {
+  while (device_find (volume) != DEVICE_NONE) {
     if (ocf_run ((const char *[]){"twinlog", "detach", volume, NULL}, 0,
                  said) == TL_DONE)
       continue;
     resource_unblock (&r); /* its user may wait for the peer */
     if (!ocf_retry ())
-      status = ocf_exit (OCF_ERR_GENERIC, "%s", said);
+      return ocf_exit (OCF_ERR_GENERIC, "%s", said);
   }
-  resource_close (&r);
-  return status;
+  return OCF_SUCCESS;
 }
 
 /* M1.  Pacemaker cancels the volume's monitor when a move begins, and the pool
@@ -166,14 +163,13 @@ static void
 keep_serving (const char *volume)
 {
   int64_t for_attach = ocf_time_left () / 4;
-  struct resource r;
+  AUTO (resource_close) struct resource r = {};
 
   resource_open (&r, volume);
   ocf_reserve_time (for_attach);
   while (resource_keep_serving (&r) && ocf_retry ())
     continue;
   ocf_reserve_time (-for_attach);
-  resource_close (&r);
 }
 
 static int

@@ -1,4 +1,5 @@
 #include "ocf/fencing.h"
+#include "lib/cleanup.h"
 
 #include <expat.h>
 #include <stdio.h>
@@ -113,18 +114,16 @@ fencing_parse (const char *xml, const char *host)
 struct tl_fencing
 fencing_read (const char *host)
 {
+  AUTO (run_clear)
   struct run run = {.argv =
                         (const char *[]){"stonith_admin", "--history", "*",
                                          "--verbose", "--output-as=xml", NULL},
                     .env = "TZ=UTC0",
                     .stderr_apart = true,
                     .limit = ocf_time_left ()};
-  struct tl_fencing fencing = {0};
 
-  if (run_one (&run) == 0)
-    fencing = fencing_parse (run.output, host);
-  run_clear (&run);
-  return fencing;
+  return run_one (&run) == 0 ? fencing_parse (run.output, host)
+                             : (struct tl_fencing){0};
 }
 
 struct cluster {

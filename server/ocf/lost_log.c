@@ -6,6 +6,7 @@
 #include "query/facts.h"
 #include "query/status.h"
 #include "machine/inspect/inspect.h"
+#include "lib/cleanup.h"
 
 #include <sys/param.h>
 
@@ -21,16 +22,14 @@ is_in_use (const char *volume)
 static bool
 cluster_recovers (const char *peer)
 {
+  AUTO (run_clear)
   struct run run = {.argv =
                         (const char *[]){"crm_mon", "--output-as=xml", NULL},
                     .stderr_apart = true,
                     .limit = ocf_time_left () / 2 + 1};
-  bool recovers =
-      run_one (&run) == 0 &&
-      tl_managed_cluster_recovers (fencing_parse_cluster (run.output, peer));
 
-  run_clear (&run);
-  return recovers;
+  return run_one (&run) == 0 &&
+         tl_managed_cluster_recovers (fencing_parse_cluster (run.output, peer));
 }
 
 static enum tl_fact

@@ -1,4 +1,5 @@
 #include "ocf/resource.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/say.h"
 #include "query/status.h"
@@ -26,7 +27,7 @@ resource_open (struct resource *r, const char *volume)
   int promoted = 0, marked = 0;
   const char *map = "";
   char path[256];
-  json_t *kept;
+  json_auto_t *kept = NULL;
 
   snprintf (path, sizeof path, PACEMAKER_DIRECTORY "/%s", volume);
   kept = json_load_file (path, 0, NULL);
@@ -43,7 +44,6 @@ resource_open (struct resource *r, const char *volume)
                                    .mark = {marked, (uint64_t)session, time}}};
   r->facts.log_waited = status_is_true (kept, "log-waited");
   snprintf (r->host_map, sizeof r->host_map, "%s", map);
-  json_decref (kept);
   volume_socket (ocf_parameter ("control"), volume, r->control, r->trouble,
                  sizeof r->trouble);
 }
@@ -59,13 +59,14 @@ bool
 resource_save (struct resource *r)
 {
   const struct tl_managed *m = &r->facts;
-  json_t *kept = json_pack (
+  json_auto_t *kept = json_pack (
       FORMAT, "promoted", m->promoted, "watcher",
       (json_int_t)(m->watched ? getppid () : -1), "waits-since",
       (json_int_t)r->waits_since, "marked", m->mark.set, "session",
       (json_int_t)m->mark.session, "mark", (json_int_t)m->mark.time, "host-map",
       r->host_map, "fence-delay", (json_int_t)r->fence_delay);
-  char path[256], fresh[256], *text;
+  char path[256], fresh[256];
+  AUTO_FREE char *text = NULL;
   struct tl_replacement with = {.mode = 0644, .temporary = fresh};
   bool ok;
 
@@ -81,8 +82,6 @@ resource_save (struct resource *r)
     ok = unlink (path) == 0 || errno == ENOENT;
   if (!ok)
     snprintf (r->trouble, sizeof r->trouble, "cannot write %s: %m", path);
-  free (text);
-  json_decref (kept);
   return ok;
 }
 
@@ -151,7 +150,7 @@ resource_look (struct resource *r, bool promoting)
 static bool
 command (struct resource *r, const char *name, const char *flag)
 {
-  json_t *request = json_pack ("{s:s}", "command", name), *answer = NULL;
+  json_auto_t *request = json_pack ("{s:s}", "command", name), *answer = NULL;
   int status;
 
   if (flag)
@@ -167,8 +166,6 @@ command (struct resource *r, const char *name, const char *flag)
           : status == TL_REFUSED ? TL_NOTICE
                                  : TL_WARNING,
           "%s%s%s: %s", name, flag ? " --" : "", flag ?: "", r->trouble);
-  json_decref (answer);
-  json_decref (request);
   return status == TL_DONE;
 }
 

@@ -2,6 +2,7 @@
  * its steps.
  */
 #include "ocf/resource.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/say.h"
 #include "query/status.h"
@@ -162,12 +163,11 @@ static int
 validate (const char *volume)
 {
   int status = check_parameters ();
-  struct resource r;
+  AUTO (resource_close) struct resource r = {};
 
   begin (&r, volume);
   if (status == OCF_SUCCESS && resource_ask (&r) && !is_manageable (&r))
     status = ocf_exit (OCF_ERR_ARGS, "%s", r.trouble);
-  resource_close (&r);
   return status;
 }
 

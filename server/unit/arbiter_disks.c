@@ -7,6 +7,7 @@
  */
 #include "unit/unit.h"
 #include "arbiter/table.h"
+#include "lib/cleanup.h"
 #include "lib/say.h"
 #include "lib/run.h"
 
@@ -232,24 +233,22 @@ drop_held (char *disks[], unsigned n)
 static const char *
 pass_on (const char *path, uid_t from, uid_t to, char why[TL_WHY])
 {
-  int fd = tl_file_open (path, O_PATH, TL_FILE_ANY, why);
-  const char *bad = NULL;
+  AUTO_CLOSE int fd = tl_file_open (path, O_PATH, TL_FILE_ANY, why);
   struct stat file;
 
   if (fd == -1)
     return why;
   if (fstat (fd, &file) == -1)
-    bad = strerror (errno);
-  else if (file.st_uid == to)
-    bad = NULL;
-  else if (!S_ISBLK (file.st_mode))
-    bad = "it is not a block device";
-  else if (file.st_uid != from)
-    bad = "it belongs to another user";
-  else if (fchownat (fd, "", to, (gid_t)-1, AT_EMPTY_PATH) == -1)
-    bad = strerror (errno);
-  close (fd);
-  return bad;
+    return strerror (errno);
+  if (file.st_uid == to)
+    return NULL;
+  if (!S_ISBLK (file.st_mode))
+    return "it is not a block device";
+  if (file.st_uid != from)
+    return "it belongs to another user";
+  if (fchownat (fd, "", to, (gid_t)-1, AT_EMPTY_PATH) == -1)
+    return strerror (errno);
+  return NULL;
 }
 
 void
@@ -285,7 +284,8 @@ int
 unit_release_arbiter (const char *file)
 {
   char name[PATH_MAX], line[PATH_MAX + 256], disk[4096], why[TL_WHY];
-  FILE *rule = tl_file_stream (rule_of (file, name), TL_FILE_OWN, why);
+  AUTO_FCLOSE FILE *rule =
+      tl_file_stream (rule_of (file, name), TL_FILE_OWN, why);
   unsigned user;
 
   if (!rule)
@@ -300,6 +300,5 @@ unit_release_arbiter (const char *file)
       pass_on (disk, user, 0, why); /* it may be gone */
     else if (sscanf (line, SOCKET_NOTE "%4095s", disk) == 1)
       unlink (disk);
-  fclose (rule);
   return TL_DONE;
 }

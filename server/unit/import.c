@@ -4,6 +4,7 @@
  */
 #include "unit/unit.h"
 #include "lib/allocate.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 #include "lib/say.h"
@@ -60,14 +61,13 @@ names_volume (const char *line, const char *volume)
 static void
 look_up (struct candidate *pool, const char volume[TL_NAME_SIZE])
 {
-  struct pools_file file;
+  AUTO (pools_file_clear) struct pools_file file = {};
 
   pools_file_read (volume, TL_FILE_ANY, &file);
   if (file.unknown)
     memcpy (pool->unknown, volume, sizeof pool->unknown);
   for (unsigned i = 0; i < file.n; i++)
     pool->shared |= file.pools[i].guid == pool->guid;
-  pools_file_clear (&file);
 }
 
 static void
@@ -107,7 +107,7 @@ static bool
 import_unless_shared (const char *cache, const struct candidate *pool)
 {
   char guid[24];
-  struct run run;
+  AUTO (run_clear) struct run run = {};
 
   snprintf (guid, sizeof guid, "%" PRIu64, pool->guid);
   if (pool->shared) {
@@ -124,7 +124,6 @@ import_unless_shared (const char *cache, const struct candidate *pool)
   }
   run = zpool_import (cache, guid);
   fputs (run.output, stdout);
-  run_clear (&run);
   return run.status == 0;
 }
 
@@ -134,8 +133,8 @@ unit_import (const char *cache)
 {
   struct candidates pools = {0};
   int status = cache ? UNIT_RUNS : UNIT_IS_SKIPPED;
-  glob_t agents = {0};
-  struct run list;
+  AUTO (globfree) glob_t agents = {0};
+  AUTO (run_clear) struct run list = {};
 
   if (glob (host_path (AGENTS), 0, NULL, &agents) != 0)
     return UNIT_RUNS;
@@ -150,8 +149,6 @@ unit_import (const char *cache)
   for (unsigned i = 0; i < pools.n && status != UNIT_RUNS; i++)
     if (!import_unless_shared (cache, &pools.at[i]))
       status = UNIT_FAILS;
-  run_clear (&list);
-  globfree (&agents);
   free (pools.at);
   return status;
 }

@@ -4,6 +4,7 @@
  * another one at the end.
  */
 #include "unit/unit.h"
+#include "lib/cleanup.h"
 #include "lib/say.h"
 
 #include "file/file.h"
@@ -27,8 +28,8 @@ unit_lend_partition (const char *file, const char *path, int fd,
                      const struct passwd *user)
 {
   char name[PATH_MAX], device[PATH_MAX] = "", link[TL_FD_PATH], why[TL_WHY];
-  int note = tl_file_open (note_of (file, name), O_WRONLY | O_CREAT | O_APPEND,
-                           TL_FILE_OWN, why);
+  AUTO_CLOSE int note = tl_file_open (
+      note_of (file, name), O_WRONLY | O_CREAT | O_APPEND, TL_FILE_OWN, why);
   int status = TL_DONE;
 
   if (note == -1)
@@ -42,7 +43,6 @@ unit_lend_partition (const char *file, const char *path, int fd,
                                path, user->pw_name);
     tl_rights_user (fd, user->pw_uid, user->pw_gid, 0);
   }
-  close (note);
   return status;
 }
 
@@ -62,18 +62,16 @@ bool
 unit_has_lent (const char *file, const char *path)
 {
   char name[PATH_MAX], device[PATH_MAX], why[TL_WHY];
-  FILE *note = realpath (path, device)
-                   ? tl_file_stream (note_of (file, name), TL_FILE_OWN, why)
-                   : NULL;
+  AUTO_FCLOSE FILE *note =
+      realpath (path, device)
+          ? tl_file_stream (note_of (file, name), TL_FILE_OWN, why)
+          : NULL;
   struct loan loan;
-  bool lent = false;
 
-  if (!note)
-    return false;
-  while (!lent && read_loan (note, &loan))
-    lent = strcmp (loan.device, device) == 0;
-  fclose (note);
-  return lent;
+  while (note && read_loan (note, &loan))
+    if (strcmp (loan.device, device) == 0)
+      return true;
+  return false;
 }
 
 static int
@@ -89,14 +87,13 @@ release_spool (const char *file)
                ? TL_DONE
                : command_complain (TL_FAILED, "cannot read %s: %s", name, why);
   while (read_loan (note, &loan)) {
-    int fd = tl_file_open (loan.device, O_PATH, TL_FILE_ANY, why);
+    AUTO_CLOSE int fd = tl_file_open (loan.device, O_PATH, TL_FILE_ANY, why);
 
     if (fd == -1)
       continue; /* it may be gone */
     if (tl_rights_user (fd, loan.user, loan.group, 0) == -1)
       status =
           command_complain (TL_FAILED, "cannot take %s back: %m", loan.device);
-    close (fd);
   }
   fclose (note);
   if (status == TL_DONE)

@@ -13,6 +13,7 @@
 #include "spool/site.h"
 #include "spool/spool.h"
 #include "state/state.h"
+#include "lib/cleanup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -80,15 +81,14 @@ static void
 lend (struct job *job, const char *path, int rights)
 {
   char why[TL_WHY];
-  int fd;
+  AUTO_CLOSE int fd = -1;
 
   if (job->status != TL_DONE)
     return;
   fd = tl_file_open (path, O_PATH, TL_FILE_ANY, why);
-  if (fd != -1) {
+  if (fd != -1)
     lend_open (job, path, fd, rights);
-    close (fd);
-  } else if (errno != ENOENT)
+  else if (errno != ENOENT)
     fail (job, path, why);
 }
 
@@ -130,7 +130,7 @@ lend_directory (struct job *job, const char *path, int rights)
 {
   char why[TL_WHY];
   int fd = path && job->status == TL_DONE ? tl_file_directory (path, why) : -1;
-  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  AUTO_CLOSEDIR DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
 
   if (!all)
@@ -140,7 +140,6 @@ lend_directory (struct job *job, const char *path, int rights)
   while (entry && is_of_node (job->config, entry->d_name));
   if (!entry)
     lend_open (job, path, fd, rights);
-  closedir (all);
 }
 
 /* ---- What becomes the node's ---- */
@@ -150,20 +149,17 @@ static void
 make_directory (struct job *job, const char *key, const char *path)
 {
   char error[1024];
-  int fd;
+  AUTO_CLOSE int fd = -1;
 
   if (job->status != TL_DONE ||
       tl_path_make_parent (key, path, error, sizeof error) != 1)
     return;
   fd = tl_file_directory (path, error);
-  if (fd == -1) {
+  if (fd == -1)
     fail (job, path, error);
-    return;
-  }
-  if (fchown (fd, job->user->pw_uid, job->user->pw_gid) == -1 ||
-      (path == job->config->control && fchmod (fd, 0755) == -1))
+  else if (fchown (fd, job->user->pw_uid, job->user->pw_gid) == -1 ||
+           (path == job->config->control && fchmod (fd, 0755) == -1))
     fail (job, path, strerror (errno));
-  close (fd);
 }
 
 static const char *
