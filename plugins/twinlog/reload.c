@@ -1,6 +1,7 @@
 #include "reload.h"
 
 #include "config/table.h"
+#include "lib/cleanup.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -128,7 +129,7 @@ tl_reload (const struct tl_parameters *started, struct tl_node_config *config,
            struct tl_keys **keys, char *text, size_t text_size)
 {
   struct tl_host host = started->host;
-  struct tl_parameters next, now;
+  AUTO (tl_parameters_clear) struct tl_parameters next = {}, now = {};
   int r;
 
   host.absolute_path = as_at_start;
@@ -153,7 +154,5 @@ tl_reload (const struct tl_parameters *started, struct tl_node_config *config,
                 "; first " TL_SEE_RESIZING);
     list_mistakes (&next, text, text_size);
   }
-  tl_parameters_clear (&next);
-  tl_parameters_clear (&now);
   return r;
 }

@@ -121,10 +121,9 @@ static int
 refuse_in_use (const char *control, const char *volume, int index,
                const char *who)
 {
-  json_t *node = status_of (control, volume, NULL);
+  json_auto_t *node = status_of (control, volume, NULL);
   bool takeover = fence_of_status (node) != TL_FENCE_OFF, known = node != NULL;
 
-  json_decref (node);
   if (takeover)
     return command_complain (
         TL_REFUSED,
@@ -144,14 +143,13 @@ refuse_in_use (const char *control, const char *volume, int index,
 static int
 plain_device (const struct attach_options *options)
 {
-  json_t *node;
+  json_auto_t *node = NULL;
   int index;
 
   if (!options->volume || device_find (options->volume) != DEVICE_NONE)
     return DEVICE_NONE;
   node = status_of (options->control, options->volume, NULL);
   index = volume_status_of (node).plain_device;
-  json_decref (node);
   return index != -1 &&
                  (!options->device || device_parse (options->device) == index)
              ? index

@@ -1,6 +1,7 @@
 #include "attach/device.h"
 #include "attach/ublk.h"
 #include "blockdev/timeouts.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 
 #include "core/view.h"
@@ -66,19 +67,12 @@ bool
 device_set (int index, const char *file, const char *text)
 {
   char path[PATH_MAX];
-  int fd, error;
-  bool ok;
+  AUTO_CLOSE int fd = -1;
 
   snprintf (path, sizeof path, BLOCK_DIRECTORY "/%s/%s",
             device_word (index).text, file);
   fd = open (path, O_WRONLY | O_CLOEXEC);
-  if (fd == -1)
-    return false;
-  ok = write (fd, text, strlen (text)) == (ssize_t)strlen (text);
-  error = errno;
-  close (fd);
-  errno = error;
-  return ok;
+  return fd != -1 && write (fd, text, strlen (text)) == (ssize_t)strlen (text);
 }
 
 uint64_t
@@ -160,7 +154,7 @@ consider (int index, void *opaque)
 int
 device_find (const char *volume)
 {
-  DIR *directory = opendir (BLOCK_DIRECTORY);
+  AUTO_CLOSEDIR DIR *directory = opendir (BLOCK_DIRECTORY);
   struct search search = {volume, DEVICE_NONE};
   const struct dirent *entry;
 
@@ -170,8 +164,6 @@ device_find (const char *volume)
     if (index != DEVICE_NONE && !device_is_ublk (index))
       consider (index, &search);
   }
-  if (directory)
-    closedir (directory);
   ublk_record_each (consider, &search);
   return search.found;
 }
@@ -201,16 +193,13 @@ is_device (const char *path, int index)
 static bool
 only_looks (const char *pid)
 {
-  char path[64], name[32] = "";
-  FILE *file;
+  char path[64], name[32];
+  AUTO_FCLOSE FILE *file = NULL;
 
   snprintf (path, sizeof path, "/proc/%s/comm", pid);
   file = fopen (path, "re");
-  if (!file)
+  if (!file || !fgets (name, sizeof name, file))
     return false;
-  if (!fgets (name, sizeof name, file))
-    name[0] = '\0';
-  fclose (file);
   return strcmp (name, "(udev-worker)\n") == 0 ||
          strcmp (name, "systemd-udevd\n") == 0;
 }
@@ -220,40 +209,33 @@ process_has (const char *pid, int index)
 {
   char path[PATH_MAX];
   const struct dirent *entry;
-  DIR *directory;
-  bool found = false;
+  AUTO_CLOSEDIR DIR *directory = NULL;
 
   if (only_looks (pid))
     return false;
   snprintf (path, sizeof path, "/proc/%s/fd", pid);
   directory = opendir (path);
-  if (!directory)
-    return false;
-  while (!found && (entry = readdir (directory))) {
+  while (directory && (entry = readdir (directory))) {
     snprintf (path, sizeof path, "/proc/%s/fd/%s", pid, entry->d_name);
-    found = entry->d_name[0] != '.' && is_device (path, index);
+    if (entry->d_name[0] != '.' && is_device (path, index))
+      return true;
   }
-  closedir (directory);
-  return found;
+  return false;
 }
 
 static bool
 find_process (int index, char *who, size_t size)
 {
-  DIR *directory = opendir ("/proc");
+  AUTO_CLOSEDIR DIR *directory = opendir ("/proc");
   const struct dirent *entry;
-  bool found = false;
 
-  if (!directory)
-    return false;
-  while (!found && (entry = readdir (directory)))
+  while (directory && (entry = readdir (directory)))
     if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
         process_has (entry->d_name, index)) {
       snprintf (who, size, "process %s has it open", entry->d_name);
-      found = true;
+      return true;
     }
-  closedir (directory);
-  return found;
+  return false;
 }
 
 /* Whoever mounts, imports, swaps to or stacks on a device, or on a partition
@@ -263,7 +245,7 @@ bool
 device_in_use (int index, char *who, size_t size)
 {
   char path[32];
-  int fd;
+  AUTO_CLOSE int fd = -1;
 
   if (find_process (index, who, size))
     return true;
@@ -275,7 +257,5 @@ device_in_use (int index, char *who, size_t size)
               "another device");
     return true;
   }
-  if (fd != -1)
-    close (fd);
   return false;
 }

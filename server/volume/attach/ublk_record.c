@@ -8,6 +8,7 @@
 #include "attach/device.h"
 #include "attach/ublk.h"
 #include "attach/ublk_control.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -50,11 +51,9 @@ ublk_record_write (uint32_t number, uint64_t token, const char *identifier,
 static bool
 read_file (const char *path, char *identifier, size_t size)
 {
-  FILE *file = fopen (path, "re");
+  AUTO_FCLOSE FILE *file = fopen (path, "re");
   bool found = file && fgets (identifier, (int)size, file);
 
-  if (file)
-    fclose (file);
   if (found)
     identifier[strcspn (identifier, "\n")] = '\0';
   return found;
@@ -85,12 +84,11 @@ number_of (const char *path)
 void
 ublk_record_each (void (*visit) (int index, void *opaque), void *opaque)
 {
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
 
   glob (UBLK_RECORDS "/*-*", 0, NULL, &files);
   for (size_t i = 0; i < files.gl_pathc; i++)
     visit (device_ublk (number_of (files.gl_pathv[i])), opaque);
-  globfree (&files);
 }
 
 static bool
@@ -109,7 +107,7 @@ is_stale (const char *path)
 void
 ublk_record_tidy (void)
 {
-  glob_t files = {0};
+  AUTO (globfree) glob_t files = {0};
 
   glob (UBLK_RECORDS "/*", 0, NULL, &files);
   for (size_t i = 0; i < files.gl_pathc; i++)
@@ -118,5 +116,4 @@ ublk_record_tidy (void)
   for (size_t i = 0; i < files.gl_pathc; i++)
     if (access (files.gl_pathv[i], F_OK) == -1)
       unlink (files.gl_pathv[i]);
-  globfree (&files);
 }

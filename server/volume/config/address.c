@@ -1,4 +1,5 @@
 #include "config/address.h"
+#include "lib/cleanup.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -8,7 +9,6 @@
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 /* No interface of this machine has such an index. */
 #define FOREIGN_ZONE 0x80000000u
@@ -252,17 +252,15 @@ bool
 tl_address_missing (const struct tl_address *address)
 {
   struct tl_address any_port = *address;
-  int fd = socket (address->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  bool missing;
+  AUTO_CLOSE int fd =
+      socket (address->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
   if (fd == -1)
     return false;
   tl_address_set_port (&any_port, 0);
-  missing =
-      bind (fd, (struct sockaddr *)&any_port.storage, any_port.length) == -1 &&
-      errno == EADDRNOTAVAIL;
-  close (fd);
-  return missing;
+  return bind (fd, (struct sockaddr *)&any_port.storage, any_port.length) ==
+             -1 &&
+         errno == EADDRNOTAVAIL;
 }
 
 unsigned

@@ -4,9 +4,9 @@
 #include "config/serve_address.h"
 #include "config/table.h"
 #include "config/typed.h"
+#include "lib/cleanup.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static bool
@@ -52,8 +52,8 @@ could_belong (const struct tl_parameters *p, enum tl_key key, const char *value,
 {
   const struct tl_parameter *row = &tl_parameter_table[key];
   struct serve_address address;
-  char *whole;
-  bool could, on;
+  AUTO_FREE char *whole = NULL;
+  bool on;
 
   if (row->parse && !tl_on_or_off (&on, value))
     return false; /* a keyword in place of a command, list or path */
@@ -62,9 +62,7 @@ could_belong (const struct tl_parameters *p, enum tl_key key, const char *value,
   if (key == TL_KEY_SERVE_ADDRESS) /* even without its interface */
     return serve_parse_address (&address, rest + strspn (rest, TL_TYPED_LEAD));
   whole = extend (row, value, rest);
-  could = !whole || !tl_is_invalid_anywhere (p, key, whole);
-  free (whole);
-  return could;
+  return !whole || !tl_is_invalid_anywhere (p, key, whole);
 }
 
 /* Any sentence would be a valid end of a file name.  So a path continues only

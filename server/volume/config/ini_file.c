@@ -2,6 +2,7 @@
 #include "config/parameters.h"
 #include "config/typed.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <fcntl.h>
 #include <iconv.h>
@@ -105,7 +106,7 @@ tl_ini_read (const char *path,
   const char *bad = NULL;
   unsigned number = 0;
   size_t length;
-  char *text = load (path, &length, why);
+  AUTO_FREE char *text = load (path, &length, why);
   int r = 0;
 
   if (!text) {
@@ -133,6 +134,5 @@ tl_ini_read (const char *path,
     } else if (key)
       r = set (opaque, key, value, number, error, error_size);
   }
-  free (text);
   return r;
 }

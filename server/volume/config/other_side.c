@@ -3,6 +3,7 @@
  */
 #include "config/serve_address.h"
 #include "config/table.h"
+#include "lib/cleanup.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,14 +40,11 @@ bool
 tl_is_invalid_anywhere (const struct tl_parameters *p, enum tl_key key,
                         const char *text)
 {
-  struct tl_parameters other;
+  AUTO (tl_parameters_clear) struct tl_parameters other = {};
   char space[256];
-  bool invalid;
 
   begin (&other, p);
-  invalid = tl_parse_value (&other, key, text, space, sizeof space) != NULL;
-  tl_parameters_clear (&other);
-  return invalid;
+  return tl_parse_value (&other, key, text, space, sizeof space) != NULL;
 }
 
 /* -1 if the other node would not start, 1 if it would warn, otherwise 0. */
@@ -54,16 +52,13 @@ static int
 judge_line (const struct tl_parameters *p, enum tl_key key, char cause[LINE])
 {
   const struct tl_given *given = other_line (p, key);
-  struct tl_parameters other;
-  int r;
+  AUTO (tl_parameters_clear) struct tl_parameters other = {};
 
   if (!given->text || given->line == tl_effective (p, key)->line)
     return 0;
   begin (&other, p);
-  r = tl_side_apply (&other, key, given, cause, LINE)
-          ?: tl_value_mistake (&other, key, cause, LINE);
-  tl_parameters_clear (&other);
-  return r;
+  return tl_side_apply (&other, key, given, cause, LINE)
+             ?: tl_value_mistake (&other, key, cause, LINE);
 }
 
 /* ---- Both nodes ---- */
@@ -174,9 +169,8 @@ read_as_other (struct tl_parameters *other, const struct tl_parameters *p,
 static int
 judge_together (const struct tl_parameters *p, char cause[LINE])
 {
-  struct tl_parameters other;
+  AUTO (tl_parameters_clear) struct tl_parameters other = {};
   bool starts;
-  int r;
 
   for (enum tl_key key = 0; key < TL_KEYS; key++)
     if (judge_line (p, key, cause) == -1)
@@ -187,9 +181,7 @@ judge_together (const struct tl_parameters *p, char cause[LINE])
     tl_parameters_clear (&other);
     starts = read_as_other (&other, p, true, cause) == 0;
   }
-  r = starts ? conflict (p, &other, cause) : -1;
-  tl_parameters_clear (&other);
-  return r;
+  return starts ? conflict (p, &other, cause) : -1;
 }
 
 bool

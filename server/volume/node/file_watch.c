@@ -5,6 +5,7 @@
 #include "node/shared.h"
 #include "resources/paths.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -81,7 +82,7 @@ look_at_socket (struct tl_look *look)
 {
   const struct tl_seen *seen = &look->seen[TL_SEEN_SOCKET];
   char target[TL_LINK], waste[TL_WHY];
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   struct stat file;
 
   look->linked = false;
@@ -93,7 +94,6 @@ look_at_socket (struct tl_look *look)
       tl_place_find (&place, seen->path, false, waste) == -1)
     return;
   look->linked = symlinkat (target, place.dir, place.name) == 0;
-  tl_place_close (&place);
 }
 
 static void

@@ -4,10 +4,10 @@
  */
 #include "node/shared.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <fcntl.h>
 #include <stdio.h>
-#include <unistd.h>
 
 static void
 warn (struct tl_node *node, const char *path, const char *what)
@@ -50,24 +50,21 @@ static void
 review (struct tl_node *node, const char *path, bool private)
 {
   const char *what = NULL;
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   char why[TL_WHY];
-  int fd;
+  AUTO_CLOSE int fd = -1;
 
   if (!path || tl_place_find (&place, path, true, why) == -1)
     return;
   fd = openat (place.dir, place.name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-  if (fd != -1) {
+  if (fd != -1)
     what = look_at_file (&place, fd, private);
-    close (fd);
-  }
   if (what)
     warn (node, path, what);
   if (!place.hidden && tl_others_replace (&place.directory))
     warn (node, path,
           "another user can replace it; give it a directory that only root "
           "or the node's user may write");
-  tl_place_close (&place);
 }
 
 void

@@ -10,12 +10,12 @@
 #include "resources/spool_path.h"
 #include "state/state.h"
 #include "store/store.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -58,9 +58,9 @@ writable (const char *directory)
 static int
 check_place (const char *key, const char *path, char *error, size_t error_size)
 {
-  char *copy = strdup (path), *directory = copy ? dirname (copy) : NULL;
-  struct tl_place place;
-  char why[TL_WHY];
+  AUTO_FREE char *copy = strdup (path);
+  char *directory = copy ? dirname (copy) : NULL, why[TL_WHY];
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   int r = 0;
 
   if (tl_place_find (&place, path, false, why) == -1 && errno == ELOOP) {
@@ -72,8 +72,6 @@ check_place (const char *key, const char *path, char *error, size_t error_size)
               path, strerror (errno));
     r = -1;
   }
-  tl_place_close (&place);
-  free (copy);
   return r;
 }
 

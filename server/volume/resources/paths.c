@@ -1,5 +1,6 @@
 #include "resources/paths.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,15 +29,13 @@ parent_of (const char *path)
 static int
 make_directory (const char *path, char why[TL_WHY])
 {
-  struct tl_place place;
-  int r = 1;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
 
   if (tl_place_find (&place, path, false, why) == -1)
     return -1;
   if (mkdirat (place.dir, place.name, 0700) == -1)
-    r = errno == EEXIST ? 0 : tl_why_errno (why);
-  tl_place_close (&place);
-  return r;
+    return errno == EEXIST ? 0 : tl_why_errno (why);
+  return 1;
 }
 
 int
@@ -61,11 +60,10 @@ tl_path_make_parent (const char *key, const char *path, char *error,
 void
 tl_path_remove_parent (const char *path)
 {
-  char *directory = parent_of (path);
+  AUTO_FREE char *directory = parent_of (path);
 
   if (directory)
     tl_file_remove (directory, AT_REMOVEDIR);
-  free (directory);
 }
 
 static int
@@ -105,18 +103,13 @@ create_trial (const struct tl_place *place, const char *path)
 int
 tl_path_try_beside (const char *path, char why[TL_WHY])
 {
-  struct tl_place place;
-  int fd, r = 0;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
+  AUTO_CLOSE int fd = -1;
 
   if (tl_place_find (&place, path, false, why) == -1)
     return -1;
   fd = create_trial (&place, path);
-  if (fd == -1 || write_trial (fd) == -1)
-    r = tl_why_errno (why);
-  if (fd != -1)
-    close (fd);
-  tl_place_close (&place);
-  return r;
+  return fd == -1 || write_trial (fd) == -1 ? tl_why_errno (why) : 0;
 }
 
 int

@@ -3,6 +3,7 @@
 #include "file/file.h"
 #include "spool/spool.h"
 #include "state/state.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -41,17 +42,13 @@ tl_saved_lacks_room (const struct tl_node_config *config, uint64_t bytes,
 {
   uint64_t needed = tl_spool_sparse_space (config->size, bytes), room;
   char path[PATH_MAX], unused[TL_WHY];
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   struct statvfs fs;
   struct stat file;
-  bool known;
 
   tl_saved_name (config, path);
-  if (tl_place_find (&place, path, false, unused) == -1)
-    return false;
-  known = fstatvfs (place.dir, &fs) == 0 && fs.f_blocks > 0;
-  tl_place_close (&place);
-  if (!known)
+  if (tl_place_find (&place, path, false, unused) == -1 ||
+      fstatvfs (place.dir, &fs) != 0 || fs.f_blocks == 0)
     return false;
   room = (uint64_t)fs.f_bavail * fs.f_frsize +
          (lstat (path, &file) == 0 ? (uint64_t)file.st_blocks * 512 : 0);

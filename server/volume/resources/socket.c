@@ -2,6 +2,7 @@
 #include "resources/paths.h"
 #include "file/file.h"
 #include "file/rights.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,15 +17,13 @@
 static bool
 is_live (const struct sockaddr_un *address)
 {
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  bool live = true;
+  AUTO_CLOSE int fd =
+      socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
   if (fd == -1)
     return true; /* say so rather than take it away */
-  if (connect (fd, (const struct sockaddr *)address, sizeof *address) == -1)
-    live = errno != ECONNREFUSED && errno != ENOENT;
-  close (fd);
-  return live;
+  return connect (fd, (const struct sockaddr *)address, sizeof *address) == 0 ||
+         (errno != ECONNREFUSED && errno != ENOENT);
 }
 
 /* Whoever may write to a socket of a node may command it, or change its data.
@@ -43,8 +42,9 @@ bind_private (int fd, const struct sockaddr_un *address)
 static int
 let_group_in (const struct tl_bound *bound, const struct tl_place *place)
 {
-  int fd = openat (place->dir, place->name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-  int r = -1, number;
+  AUTO_CLOSE int fd =
+      openat (place->dir, place->name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+  int r = -1;
   struct stat file;
 
   if (fd == -1)
@@ -54,9 +54,6 @@ let_group_in (const struct tl_bound *bound, const struct tl_place *place)
     r = tl_rights_group (fd, *bound->group, R_OK | W_OK);
   if (r == 0 && bound->made)
     r = tl_rights_group (place->dir, *bound->group, R_OK | X_OK);
-  number = errno;
-  close (fd);
-  errno = number;
   return r;
 }
 
@@ -131,7 +128,7 @@ int
 tl_socket_bind (struct tl_bound *bound, char *error, size_t error_size)
 {
   int made = tl_path_make_parent (bound->key, bound->path, error, error_size);
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   char why[TL_WHY];
   const char *bad = why;
 
@@ -140,7 +137,6 @@ tl_socket_bind (struct tl_bound *bound, char *error, size_t error_size)
   bound->made = made == 1;
   if (tl_place_find (&place, bound->path, false, why) == 0)
     bad = bind_at (bound, &place, why);
-  tl_place_close (&place);
   if (bad)
     snprintf (error, error_size, "%s=%s: %s", bound->key, bound->path, bad);
   return bad ? -1 : 0;
@@ -150,13 +146,12 @@ void
 tl_socket_clear (const char *path)
 {
   struct sockaddr_un address;
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   char why[TL_WHY];
 
   if (tl_place_find (&place, path, false, why) == 0 &&
       address_of (&address, &place, path))
     clear (&address);
-  tl_place_close (&place);
 }
 
 void

@@ -2,6 +2,7 @@
 #include "internal.h"
 #include "site.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -48,13 +49,12 @@ cannot_open (const struct tl_spool *spool, const char *why, char *error,
 static int
 may_create (const char *path, char why[TL_WHY])
 {
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   int r;
 
   if (tl_place_find (&place, path, true, why) == -1)
     return -1;
   r = faccessat (place.dir, ".", R_OK | W_OK | X_OK, AT_EACCESS);
-  tl_place_close (&place);
   return r == -1 ? tl_why_errno (why) : 0;
 }
 
@@ -148,17 +148,15 @@ tl_spool_open_file (struct tl_spool *spool, enum tl_spool_use use, char *error,
 static uint64_t
 room_for_file (const char *path, const struct stat *file)
 {
-  uint64_t room = UINT64_MAX;
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   char why[TL_WHY];
   struct statvfs fs;
 
   if (tl_place_find (&place, path, true, why) == 0 &&
       fstatvfs (place.dir, &fs) == 0 && fs.f_blocks > 0)
-    room =
-        (uint64_t)file->st_blocks * 512 + (uint64_t)fs.f_bavail * fs.f_frsize;
-  tl_place_close (&place);
-  return room;
+    return (uint64_t)file->st_blocks * 512 +
+           (uint64_t)fs.f_bavail * fs.f_frsize;
+  return UINT64_MAX;
 }
 
 int
@@ -185,21 +183,14 @@ tl_spool_fits (const struct tl_spool *spool, char *error, size_t error_size)
 static int
 flush_directory (const char *path)
 {
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   char why[TL_WHY];
-  int dir, r, number;
+  AUTO_CLOSE int dir = -1;
 
   if (tl_place_find (&place, path, true, why) == -1)
     return -1;
   dir = openat (place.dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  tl_place_close (&place);
-  if (dir == -1)
-    return -1;
-  r = fsync (dir);
-  number = errno;
-  close (dir);
-  errno = number;
-  return r;
+  return dir == -1 ? -1 : fsync (dir);
 }
 
 int

@@ -1,5 +1,6 @@
 #include "site.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -36,7 +37,7 @@ is_bare (const struct tl_place *place)
   const struct dirent *entry;
   char path[TL_FD_PATH];
   struct stat parent;
-  DIR *all;
+  AUTO_CLOSEDIR DIR *all = NULL;
 
   if (fstatat (place->dir, "..", &parent, 0) == -1 ||
       parent.st_dev != place->directory.st_dev)
@@ -47,7 +48,6 @@ is_bare (const struct tl_place *place)
   do
     entry = readdir (all);
   while (entry && is_dots (entry));
-  closedir (all);
   return !entry;
 }
 
@@ -55,7 +55,7 @@ struct tl_site
 tl_site_of (const char *path)
 {
   struct tl_site site = {TL_SITE_UNREACHABLE, 0};
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   char why[TL_WHY];
   struct stat file;
 
@@ -75,7 +75,6 @@ tl_site_of (const char *path)
     site.kind = among_devices (path, &place.directory) ? TL_SITE_NO_DEVICE
                 : is_bare (&place)                     ? TL_SITE_BARE
                                                        : TL_SITE_VACANT;
-  tl_place_close (&place);
   return site;
 }
 
@@ -123,13 +122,11 @@ add_slaves (struct stack *stack, const char *disk, bool loop)
 {
   const struct dirent *entry;
   char path[PATH_MAX + 32];
-  DIR *all;
+  AUTO_CLOSEDIR DIR *all = NULL;
 
   snprintf (path, sizeof path, "%s/slaves", disk);
   all = opendir (path);
-  if (!all)
-    return;
-  while (stack->n < LAYERS && (entry = readdir (all)) != NULL)
+  while (all && stack->n < LAYERS && (entry = readdir (all)) != NULL)
     if (!is_dots (entry)) {
       struct layer *layer = &stack->at[stack->n++];
 
@@ -137,7 +134,6 @@ add_slaves (struct stack *stack, const char *disk, bool loop)
                 entry->d_name);
       layer->loop = loop;
     }
-  closedir (all);
 }
 
 /* The kind of RAM that LAYER is; else add what is below it. */
@@ -175,16 +171,14 @@ tl_site_ram (const char *path, bool *loop)
 {
   char why[TL_WHY], directory[TL_FD_PATH];
   struct stack stack = {.n = 0};
-  struct tl_place place;
+  AUTO (tl_place_close) struct tl_place place = {.dir = -1};
   const char *ram = NULL;
 
   *loop = false;
   if (access (path, F_OK) == 0)
     ram = add_path (&stack, path, false);
-  else if (tl_place_find (&place, path, true, why) == 0) {
+  else if (tl_place_find (&place, path, true, why) == 0)
     ram = add_path (&stack, tl_fd_path (place.dir, directory), false);
-    tl_place_close (&place);
-  }
   for (unsigned i = 0; !ram && i < stack.n; i++)
     ram = descend (&stack, &stack.at[i], loop);
   return ram;

@@ -12,6 +12,7 @@
 #include "record.h"
 #include "file/file.h"
 #include "file/replace.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -126,22 +127,19 @@ int
 tl_state_load (const char *path, struct tl_record *record, char *error,
                size_t error_size)
 {
-  char *text, why[TL_WHY];
-  int fd, r;
+  char why[TL_WHY];
+  AUTO_CLOSE int fd =
+      tl_file_open (path, O_RDONLY | O_NONBLOCK, TL_FILE_DATA, why);
+  AUTO_FREE char *text = NULL;
 
-  fd = tl_file_open (path, O_RDONLY | O_NONBLOCK, TL_FILE_DATA, why);
   if (fd == -1 && errno == ENOENT)
     return 1;
   if (fd == -1)
     return fail_for (path, "read the state file", why, error, error_size);
   text = malloc (FILE_MAX + 1);
   if (text == NULL)
-    r = fail (path, "read the state file", error, error_size);
-  else
-    r = load_from (fd, path, text, record, error, error_size);
-  free (text);
-  close (fd);
-  return r;
+    return fail (path, "read the state file", error, error_size);
+  return load_from (fd, path, text, record, error, error_size);
 }
 
 /* ---- Save ---- */
@@ -182,7 +180,7 @@ tl_state_write (const char *path, const char *text, char *error,
                 size_t error_size)
 {
   char for_base[PATH_MAX], why[TL_WHY];
-  int dir, r;
+  AUTO_CLOSE int dir = -1;
 
   if (strlen (path) >= PATH_MAX) {
     errno = ENAMETOOLONG;
@@ -192,20 +190,16 @@ tl_state_write (const char *path, const char *text, char *error,
   dir = tl_file_directory (path, why);
   if (dir == -1)
     return fail_for (path, "write the state file", why, error, error_size);
-  r = save_in (dir, path, basename (for_base), text, error, error_size);
-  close (dir);
-  return r;
+  return save_in (dir, path, basename (for_base), text, error, error_size);
 }
 
 int
 tl_state_save (const char *path, const struct tl_record *record, char *error,
                size_t error_size)
 {
-  char *text = tl_state_print (path, record, error, error_size);
-  int r = text ? tl_state_write (path, text, error, error_size) : -1;
+  AUTO_FREE char *text = tl_state_print (path, record, error, error_size);
 
-  free (text);
-  return r;
+  return text ? tl_state_write (path, text, error, error_size) : -1;
 }
 
 int
@@ -213,13 +207,11 @@ tl_state_sync (const char *path, char *error, size_t error_size)
 {
   static const char doing[] = "make the state file durable";
   char why[TL_WHY];
-  int r, dir = tl_file_directory (path, why);
+  AUTO_CLOSE int dir = tl_file_directory (path, why);
 
   if (dir == -1)
     return fail_for (path, doing, why, error, error_size);
-  r = fsync (dir) == -1 ? fail (path, doing, error, error_size) : 0;
-  close (dir);
-  return r;
+  return fsync (dir) == -1 ? fail (path, doing, error, error_size) : 0;
 }
 
 /* ---- Lock ---- */
@@ -310,18 +302,14 @@ int
 tl_state_lock_again (const char *path, int lock, char *error, size_t error_size)
 {
   char why[TL_WHY];
-  int fd;
+  AUTO_CLOSE int fd = -1;
 
   if (tl_state_locked (path, lock))
     return 0;
   fd = take_lock (path, why);
   if (fd == -1)
     return fail_lock (path, why, error, error_size);
-  if (dup3 (fd, lock, O_CLOEXEC) == -1) {
-    fail (path, "lock the state file", error, error_size);
-    close (fd);
-    return -1;
-  }
-  close (fd);
+  if (dup3 (fd, lock, O_CLOEXEC) == -1)
+    return fail (path, "lock the state file", error, error_size);
   return 0;
 }

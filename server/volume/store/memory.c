@@ -6,6 +6,7 @@
  */
 #include "claims.h"
 #include "limit.h"
+#include "lib/cleanup.h"
 
 #include <inttypes.h>
 #include <stdcountof.h>
@@ -16,7 +17,7 @@
 static bool
 read_available (const char *proc, uint64_t *bytes)
 {
-  FILE *file = tl_limit_open (proc, "meminfo");
+  AUTO_FCLOSE FILE *file = tl_limit_open (proc, "meminfo");
   bool found = false;
   uint64_t kib = 0;
   char line[256];
@@ -25,7 +26,6 @@ read_available (const char *proc, uint64_t *bytes)
     return false;
   while (!found && fgets (line, sizeof line, file))
     found = sscanf (line, "MemAvailable: %" SCNu64, &kib) == 1;
-  fclose (file);
   *bytes = kib << 10;
   return found;
 }
@@ -40,7 +40,7 @@ arc_gives_back (const char *proc)
   static const char *const lists[] = {
       "mru_evictable_data", "mru_evictable_metadata", "mfu_evictable_data",
       "mfu_evictable_metadata"};
-  FILE *file = tl_limit_open (proc, "spl/kstat/zfs/arcstats");
+  AUTO_FCLOSE FILE *file = tl_limit_open (proc, "spl/kstat/zfs/arcstats");
   uint64_t value, size = 0, minimum = 0, unused = 0;
   char line[256], name[64];
 
@@ -57,7 +57,6 @@ arc_gives_back (const char *proc)
       if (strcmp (name, lists[i]) == 0)
         unused += value;
   }
-  fclose (file);
   if (size <= minimum)
     return 0;
   return unused < size - minimum ? unused : size - minimum;

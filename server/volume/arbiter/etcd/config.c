@@ -6,8 +6,8 @@
 #include "config/parameters.h"
 #include "config/typed.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -187,7 +187,7 @@ static char *
 take_pem (enum key key)
 {
   size_t length;
-  char *text;
+  AUTO_FREE char *text = NULL;
 
   if (!given.value[key])
     return NULL;
@@ -199,7 +199,6 @@ take_pem (enum key key)
        strstr (text, "4,ENCRYPTED")))
     refuse (key, "the file has no unencrypted private key in PEM format");
   explicit_bzero (text, length);
-  free (text);
   return given.value[key];
 }
 
@@ -210,7 +209,7 @@ take_password (void)
   char *text = load (PASSWORD_FILE, true, &length);
   char *begin = text + (strncmp (text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
   char *end = text + length;
-  json_t *string;
+  json_auto_t *string = NULL;
 
   begin += strspn (begin, " \t\r\n");
   while (end > begin && end[-1] && strchr (" \t\r\n", end[-1]))
@@ -220,7 +219,6 @@ take_password (void)
   if (!string || begin == end || begin + strcspn (begin, "\r\n") != end)
     refuse (PASSWORD_FILE, "the file must have the password alone, on one "
                            "line, in UTF-8");
-  json_decref (string);
   return memmove (text, begin, (size_t)(end - begin) + 1);
 }
 
