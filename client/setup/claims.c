@@ -8,7 +8,6 @@
 #include <poll.h>
 
 #define PROBES 3
-#define PATIENCE 400 /* milliseconds for the answer to a probe */
 
 static void
 give_up_probing (const struct serve_address *address, struct pollfd *listener)
@@ -24,7 +23,8 @@ give_up_probing (const struct serve_address *address, struct pollfd *listener)
 static void
 refuse_answers (const struct serve_addresses *all, struct pollfd *listeners)
 {
-  int64_t end = clock_milliseconds () + PATIENCE;
+  constexpr int patience = 400; /* milliseconds for the answer to a probe */
+  int64_t end = clock_milliseconds () + patience;
 
   for (int64_t left; (left = end - clock_milliseconds ()) > 0;) {
     poll (listeners, all->n, (int)left);

@@ -2,6 +2,7 @@
 #include "config/typed.h"
 
 #include <ctype.h>
+#include <stdckdint.h>
 #include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,15 +44,14 @@ tl_typed_size (uint64_t *result, const char *text)
   if (*c < '0' || *c > '9')
     return allowed;
   for (; *c >= '0' && *c <= '9'; c++)
-    if (__builtin_mul_overflow (size, 10, &size) ||
-        __builtin_add_overflow (size, *c - '0', &size))
+    if (ckd_mul (&size, size, 10) || ckd_add (&size, size, *c - '0'))
       return "the size is out of range";
   while (tl_typed_blank (*c))
     c++;
   factor = unit (&c);
   if (factor == 0 || *c)
     return allowed;
-  if (__builtin_mul_overflow (size, factor, &size) || size > INT64_MAX)
+  if (ckd_mul (&size, size, factor) || size > INT64_MAX)
     return "the size is out of range";
   *result = size;
   return NULL;
@@ -103,9 +103,8 @@ whole_part (const struct decimal *number, uint64_t *result)
   *result = 0;
   for (long power = number->power; power >= 0; power--) {
     c += c < number->end && *c == '.';
-    if (__builtin_mul_overflow (*result, 10, result) ||
-        __builtin_add_overflow (*result, c < number->end ? *c++ - '0' : 0,
-                                result))
+    if (ckd_mul (result, *result, 10) ||
+        ckd_add (result, *result, c < number->end ? *c++ - '0' : 0))
       return false;
   }
   return true;

@@ -20,8 +20,7 @@
 #include <unistd.h>
 
 #define SOCKET "\0/org/kernel/linux/storage/multipathd"
-#define PATIENCE 1 /* seconds for a reply; a dead path may hold multipathd */
-#define TEXT 128   /* bytes of a request or reply */
+#define TEXT 128 /* bytes of a request or reply */
 
 #define KEY_FILE                                                               \
   "it needs a running multipathd, \"reservation_key file\" in the defaults "   \
@@ -32,9 +31,11 @@
 static int
 dial (void)
 {
+  /* Seconds for a reply; a dead path may hold multipathd. */
+  constexpr int patience = 1;
   struct sockaddr_un address = {AF_UNIX, SOCKET};
   socklen_t size = offsetof (struct sockaddr_un, sun_path) + sizeof SOCKET - 1;
-  struct timeval limit = {PATIENCE, 0};
+  struct timeval limit = {patience, 0};
   int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
   if (fd >= 0 &&
