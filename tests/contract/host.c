@@ -38,7 +38,7 @@ kill_job (struct job job)
 static struct bytes
 hold_lock (void *state)
 {
-  machine_lock (LOGS_LOCK, LIMIT);
+  (void)machine_lock (LOGS_LOCK, LIMIT); /* the parent checks the lock */
   return linger (state);
 }
 

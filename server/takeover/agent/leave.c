@@ -111,7 +111,7 @@ goal_leave (struct agent *a)
 
   /* T2.  The lock ends with this process, and the record with the agent. */
   if (!a->options.dry_run)
-    machine_lock (LEAVE_LOCK, LIST_LIMIT);
+    (void)machine_lock (LEAVE_LOCK, LIST_LIMIT); /* a shutdown cannot wait */
   services_note (a, RECORD_LEAVING, true);
   finish_takeover (a);
   if (goal_begin (a) != TL_DONE)

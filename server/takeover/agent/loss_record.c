@@ -82,7 +82,8 @@ loss_look_at_replays (struct agent *a)
   if (!loss_write (RECORD_LOSS, text))
     return;
   snprintf (text, sizeof text, "%" PRIu64, cursor);
-  machine_store (RECORD_REPLAYS, 0, text);
+  /* Without the cursor, the same failures are only reported again. */
+  (void)machine_store (RECORD_REPLAYS, 0, text);
 }
 
 const char *

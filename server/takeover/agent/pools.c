@@ -295,8 +295,9 @@ pool_record_serial (const struct pool *pool)
   char text[32];
 
   snprintf (text, sizeof text, "%" PRIu64, pool->checked);
+  /* After a failure, is_recorded is false, which is the safe answer. */
   if (pool->checked_guid)
-    machine_store (RECORD_SERIAL, pool->checked_guid, text);
+    (void)machine_store (RECORD_SERIAL, pool->checked_guid, text);
 }
 
 static bool

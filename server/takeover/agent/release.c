@@ -44,7 +44,7 @@ store (const json_t *note, bool voids)
   if (!json_equal (old, note) &&
       (json_object_size (note) == 0 ||
        (!machine_store (RECORD_HELD, 0, text) && voids)))
-    machine_store (RECORD_HELD, 0, NULL);
+    (void)machine_store (RECORD_HELD, 0, NULL); /* the last resort */
 }
 
 void
