@@ -43,7 +43,7 @@ void resource_close (struct resource *r);
 /* Keep it for the next action, or forget it if it is not started.  False with
  * TROUBLE.
  */
-bool resource_save (struct resource *r);
+[[nodiscard]] bool resource_save (struct resource *r);
 
 /* Read the node's status.  A silent node is asked while the action has time.
  * False with TROUBLE.

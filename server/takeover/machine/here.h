@@ -104,7 +104,7 @@ void mounts_detach_remote (const struct file_systems *all);
 #define REPAIR_LIMIT 20000 /* milliseconds */
 
 /* flock with OPERATION.  FD, or -1 with errno after FD has been closed. */
-int lock_within (int fd, int operation, int64_t limit);
+[[nodiscard]] int lock_within (int fd, int operation, int64_t limit);
 
 /* Z4: scrubs and resilvers yield until the result, a lock or -1, is passed to
  * scan_time_restore, or the process ends.

@@ -112,7 +112,7 @@ void machine_set_deadline (int64_t at);
  * not before an operation that was given the lock has ended.  -1 with errno;
  * EWOULDBLOCK: another process has it.
  */
-int machine_lock (const char *name, int64_t limit);
+[[nodiscard]] int machine_lock (const char *name, int64_t limit);
 void machine_unlock (int lock); /* -1 is ignored */
 
 /* Both are true also in doubt.  The second is for any IMPORT_LOCK. */
@@ -123,7 +123,8 @@ bool machine_is_importing (void);
  * It is kept with VOLUME_LOCK until a reboot.  False with errno.
  */
 uint64_t machine_load_power_off (int lock, uint64_t key);
-bool machine_store_power_off (int lock, uint64_t key, uint64_t view);
+[[nodiscard]] bool machine_store_power_off (int lock, uint64_t key,
+                                            uint64_t view);
 
 /* ---- records.c: GUID is 0 unless the record has one ---- */
 
@@ -135,7 +136,8 @@ char *machine_load (enum record record, uint64_t guid);
 /* Atomically; NULL removes the record.  After false, with errno, it has the old
  * or the new text.
  */
-bool machine_store (enum record record, uint64_t guid, const char *text);
+[[nodiscard]] bool machine_store (enum record record, uint64_t guid,
+                                  const char *text);
 
 /* For a message.  It keeps errno. */
 const char *machine_record_name (enum record record, uint64_t guid);

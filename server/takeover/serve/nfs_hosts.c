@@ -115,8 +115,9 @@ nfs_hosts_look_up (const struct serve_config *config, bool hurry)
   look_up (&hosts, hurry ? (struct run){.env = NFS_QUICK_DNS, .limit = 12000}
                          : (struct run){.limit = NFS_DNS_LIMIT});
   text = json_dumps (hosts.known, 0);
+  /* After a failure the file still differs, so the next call writes it. */
   if (text && !json_equal (before, hosts.known))
-    nfs_store (state, NFS_HOSTS, text);
+    (void)nfs_store (state, NFS_HOSTS, text);
   return hosts;
 }
 

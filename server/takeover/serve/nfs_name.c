@@ -1,8 +1,7 @@
 /* The NFSv4 owner and scope must be equal on both machines, and differ from
- * those of every other server.  They come from the first address, as in earlier
- * releases, and then stay in the state directory.  A copy of the pool at
- * another site shares no address with that record, and so gets a name of its
- * own.
+ * those of every other server.  They come from the first address, and then stay
+ * in the state directory.  A copy of the pool at another site shares no address
+ * with that record, and so gets a name of its own.
  */
 #include "serve/nfs.h"
 #include "lib/cleanup.h"
@@ -57,7 +56,8 @@ nfs_name_record (const struct serve_config *config, int state)
     return;
   snprintf (text, sizeof text, RECORD_FORMAT "name=%s\naddresses=%s\n", name,
             serve_list_text (ours, list));
-  nfs_store (state, NFS_NAME, text);
+  /* serve_clients repeats this call until the record matches. */
+  (void)nfs_store (state, NFS_NAME, text);
 }
 
 void

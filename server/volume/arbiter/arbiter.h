@@ -59,9 +59,11 @@ bool lock_place (const struct lock *lock, const char *disk);
 int device_open (const char *path, int flags);
 /* The blocks, until the next call; or NULL. */
 const unsigned char *device_read (int fd, unsigned first, unsigned n);
-int device_write_entry (int fd, const struct tl_ballot_entry *entry);
+[[nodiscard]] int device_write_entry (int fd,
+                                      const struct tl_ballot_entry *entry);
 /* If HEADER is NULL, erase the header. */
-int device_write_header (int fd, const struct tl_ballot_header *header);
+[[nodiscard]] int device_write_header (int fd,
+                                       const struct tl_ballot_header *header);
 
 /* worker.c: the process that serves one disk. */
 

@@ -114,7 +114,7 @@ undo (const struct setup *setup, const int fds[],
   for (unsigned i = 0; i < setup->count; i++)
     for (unsigned index = 0; index < setup->count; index++)
       if (has_header (fds[i], header, index))
-        device_write_header (fds[i], NULL);
+        (void)device_write_header (fds[i], NULL); /* the caller fails anyway */
 }
 
 /* Has an init like that of WANTED written this header, and nobody an entry? */

@@ -27,22 +27,22 @@ struct lock_content {
 /* Take the lock of VOLUME.  An exit status: TL_REFUSED where another process
  * has it.  Where not 0, one line is in ERROR.
  */
-int lock_take (struct lock *lock, const char *volume, char *error,
-               size_t error_size);
+[[nodiscard]] int lock_take (struct lock *lock, const char *volume, char *error,
+                             size_t error_size);
 
 /* Take it from the agent of device INDEX, which is told to end; its device
  * stays.  Same status, and TL_TIMED_OUT.
  */
-int lock_take_over (struct lock *lock, const char *volume, int index,
-                    char *error, size_t error_size);
+[[nodiscard]] int lock_take_over (struct lock *lock, const char *volume,
+                                  int index, char *error, size_t error_size);
 
 /* Somebody may have removed the file, or put another one in its place: then it
  * is made and taken again, with CONTENT, and MADE is set.  Same status as of
  * lock_take.
  */
-int lock_keep (struct lock *lock, const char *volume,
-               const struct lock_content *content, bool *made, char *error,
-               size_t error_size);
+[[nodiscard]] int lock_keep (struct lock *lock, const char *volume,
+                             const struct lock_content *content, bool *made,
+                             char *error, size_t error_size);
 
 /* Let go of it; with REMOVE the file goes too. */
 void lock_release (struct lock *lock, bool remove);

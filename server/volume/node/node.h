@@ -89,15 +89,17 @@ enum tl_withheld tl_node_withholds (struct tl_node *node);
  */
 int tl_node_read (struct tl_node *node, struct tl_client *client, void *bytes,
                   uint32_t length, uint64_t offset);
-int tl_node_write (struct tl_node *node, struct tl_client *client,
-                   const void *bytes, uint32_t length, uint64_t offset);
+[[nodiscard]] int tl_node_write (struct tl_node *node, struct tl_client *client,
+                                 const void *bytes, uint32_t length,
+                                 uint64_t offset);
 
 /* KEEP: later writes there cannot fail for lack of memory.  Otherwise it is
  * given back.
  */
 int tl_node_zero (struct tl_node *node, struct tl_client *client,
                   uint32_t length, uint64_t offset, bool keep);
-int tl_node_flush (struct tl_node *node, struct tl_client *client);
+[[nodiscard]] int tl_node_flush (struct tl_node *node,
+                                 struct tl_client *client);
 
 /* Walk the extents of a range: EXTENT is called for each run, in order, with
  * ALLOCATED, without a lock held, until it returns false.  What it is told is

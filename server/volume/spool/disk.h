@@ -35,18 +35,19 @@ int tl_disk_reserve (struct tl_disk *disk, uint64_t length);
 /* Best where BYTES, OFFSET and LENGTH are multiples of a page. */
 int tl_disk_read (struct tl_disk *disk, uint64_t offset, size_t length,
                   void *bytes);
-int tl_disk_write (struct tl_disk *disk, uint64_t offset, size_t length,
-                   const void *bytes);
+[[nodiscard]] int tl_disk_write (struct tl_disk *disk, uint64_t offset,
+                                 size_t length, const void *bytes);
 
 /* N writes, TL_DISK_PIECES at most, in any order: they must not overlap. */
-int tl_disk_write_pieces (struct tl_disk *disk,
-                          const struct tl_disk_piece *pieces, unsigned n);
+[[nodiscard]] int tl_disk_write_pieces (struct tl_disk *disk,
+                                        const struct tl_disk_piece *pieces,
+                                        unsigned n);
 
 /* Make all that was written durable.  If it fails, some of it is lost and the
  * kernel has forgotten which: a second call may succeed without writing it, so
  * there must be none.  ENOENT: the file was removed.
  */
-int tl_disk_flush (struct tl_disk *disk);
+[[nodiscard]] int tl_disk_flush (struct tl_disk *disk);
 
 /* Have the next reads come from the disk. */
 void tl_disk_forget (struct tl_disk *disk);

@@ -76,7 +76,7 @@ int tl_spool_fail_with (struct tl_spool *spool, const char *problem,
 int tl_spool_load (struct tl_spool *spool);
 
 /* Give the next blocks of the content their first write. */
-int tl_spool_write_ahead (struct tl_spool *spool);
+[[nodiscard]] int tl_spool_write_ahead (struct tl_spool *spool);
 
 /* ---- file.c: the file or partition ---- */
 
@@ -154,10 +154,10 @@ int tl_spool_load_table (struct tl_spool *spool);
 /* Write the other one, and a superblock that names it: the moment is durable,
  * and the log begins anew.
  */
-int tl_spool_write_table (struct tl_spool *spool, uint64_t epoch,
-                          const struct tl_spool_moment *moment);
+[[nodiscard]] int tl_spool_write_table (struct tl_spool *spool, uint64_t epoch,
+                                        const struct tl_spool_moment *moment);
 
-int tl_spool_write_super (struct tl_spool *spool, unsigned slot);
+[[nodiscard]] int tl_spool_write_super (struct tl_spool *spool, unsigned slot);
 
 /* ---- log.c ---- */
 
@@ -165,8 +165,8 @@ int tl_spool_write_super (struct tl_spool *spool, unsigned slot);
 bool tl_spool_log_fits (const struct tl_spool *spool);
 
 /* Write it; the moment is durable. */
-int tl_spool_log_write (struct tl_spool *spool, uint64_t epoch,
-                        const struct tl_spool_moment *moment);
+[[nodiscard]] int tl_spool_log_write (struct tl_spool *spool, uint64_t epoch,
+                                      const struct tl_spool_moment *moment);
 
 /* Go from the moment of the superblock to the last one. */
 int tl_spool_log_read (struct tl_spool *spool);

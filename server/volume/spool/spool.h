@@ -131,13 +131,14 @@ int tl_spool_read (struct tl_spool *spool, tl_spool_take *take, void *opaque,
  * one behind the other; best where it begins a page.  In any order, and again
  * where a block changed again: the last one counts.
  */
-int tl_spool_put (struct tl_spool *spool, const struct tl_blocks *runs,
-                  unsigned n, const void *bytes, char *error,
-                  size_t error_size);
+[[nodiscard]] int tl_spool_put (struct tl_spool *spool,
+                                const struct tl_blocks *runs, unsigned n,
+                                const void *bytes, char *error,
+                                size_t error_size);
 
 /* All that was put makes up the next moment, which is durable on return. */
-int tl_spool_commit (struct tl_spool *spool,
-                     const struct tl_spool_moment *moment, char *error,
-                     size_t error_size);
+[[nodiscard]] int tl_spool_commit (struct tl_spool *spool,
+                                   const struct tl_spool_moment *moment,
+                                   char *error, size_t error_size);
 
 #endif

@@ -19,13 +19,15 @@ int tl_state_load (const char *path, struct tl_record *record, char *error,
  * directory.  0, or -1 with one line in ERROR and the old file untouched.
  * Blocks on the disk: never call it with a lock held or on the loop thread.
  */
-int tl_state_save (const char *path, const struct tl_record *record,
-                   char *error, size_t error_size);
+[[nodiscard]] int tl_state_save (const char *path,
+                                 const struct tl_record *record, char *error,
+                                 size_t error_size);
 
 /* Make the file durable that an earlier process may only have renamed.  0, or
  * -1 with one line in ERROR.
  */
-int tl_state_sync (const char *path, char *error, size_t error_size);
+[[nodiscard]] int tl_state_sync (const char *path, char *error,
+                                 size_t error_size);
 
 /* Its two steps.  The first returns a text to be freed, or NULL; the second
  * takes no memory, so that a process can do it that was forked off one with
@@ -33,14 +35,15 @@ int tl_state_sync (const char *path, char *error, size_t error_size);
  */
 char *tl_state_print (const char *path, const struct tl_record *record,
                       char *error, size_t error_size);
-int tl_state_write (const char *path, const char *text, char *error,
-                    size_t error_size);
+[[nodiscard]] int tl_state_write (const char *path, const char *text,
+                                  char *error, size_t error_size);
 
 /* Take the lock file PATH.lock, so that no second node uses the same state.
  * The descriptor, to be kept open (it is inherited across fork), or -1 with
  * one line in ERROR.  Waits for up to 2 seconds where another process has it.
  */
-int tl_state_lock (const char *path, char *error, size_t error_size);
+[[nodiscard]] int tl_state_lock (const char *path, char *error,
+                                 size_t error_size);
 
 /* Is PATH.lock still the file of LOCK, which tl_state_lock has returned? */
 bool tl_state_locked (const char *path, int lock);
@@ -49,8 +52,8 @@ bool tl_state_locked (const char *path, int lock);
  * LOCK is the descriptor of the new one then.  0, or -1 with one line in ERROR,
  * where another node has it for example: the state is that node's.
  */
-int tl_state_lock_again (const char *path, int lock, char *error,
-                         size_t error_size);
+[[nodiscard]] int tl_state_lock_again (const char *path, int lock, char *error,
+                                       size_t error_size);
 
 #define TL_VIEW_TEXT 512
 

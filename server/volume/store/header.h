@@ -49,6 +49,6 @@ void tl_header_set_stale (struct tl_header *header, bool stale);
 void tl_header_close (struct tl_header *header, bool undo);
 
 /* Lock it again after a fork.  0, or -1 with errno. */
-int tl_header_lock (const struct tl_header *header);
+[[nodiscard]] int tl_header_lock (const struct tl_header *header);
 
 #endif

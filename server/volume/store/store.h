@@ -63,7 +63,8 @@ int tl_store_erase (const char *path, uint64_t size, char *error,
                     size_t error_size);
 
 /* Lock the memory again: locks are not inherited across fork.  Same errors. */
-int tl_store_relock (struct tl_store *store, char *error, size_t error_size);
+[[nodiscard]] int tl_store_relock (struct tl_store *store, char *error,
+                                   size_t error_size);
 
 /* The process ends: do what takes longest then, of many GiB.  The memory of a
  * store that does not outlive the process is given back, so that nobody may ask
@@ -81,7 +82,8 @@ void tl_store_close (struct tl_store *store);
 /* Make sure that a write to this range finds memory.  0, or ENOSPC.  Costs
  * nothing where the blocks are there already.
  */
-int tl_store_reserve (struct tl_store *store, uint64_t offset, uint64_t length);
+[[nodiscard]] int tl_store_reserve (struct tl_store *store, uint64_t offset,
+                                    uint64_t length);
 
 void tl_store_write (struct tl_store *store, uint64_t offset, uint64_t length,
                      const void *bytes);

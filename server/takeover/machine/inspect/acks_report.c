@@ -95,7 +95,7 @@ add_entry (json_t *warnings, const char *node, const char *text)
                            tl_json_string (sentence (node, text, line))));
 }
 
-/* Has REPORT a valid inspection, of a release that lists them? */
+/* Has REPORT a valid inspection that lists the early acknowledgements? */
 static bool
 lists (const struct tl_agent_report *report)
 {

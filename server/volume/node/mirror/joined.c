@@ -95,7 +95,8 @@ save (uv_work_t *work)
   char text[2 * TL_ADDRESSES_TEXT], error[256];
 
   snprintf (text, sizeof text, "%s\n%s", saving->given, saving->joined);
-  tl_state_write (saving->path, text, error, sizeof error);
+  /* Nothing depends on the file. */
+  (void)tl_state_write (saving->path, text, error, sizeof error);
 }
 
 static void
