@@ -50,7 +50,8 @@ add_followers (struct stopped_units *u, const char *names)
   u->unknown |= run_one (&run) != 0;
   for (char *end = run.output; (end = strchr (end, '\n'));)
     *end = ' ';
-  rest = found = units_names_in (run.output);
+  found = units_names_in (run.output);
+  rest = found;
   for (const char *name; (name = strsep (&rest, " "));)
     add_name (u, name);
 }
