@@ -71,7 +71,7 @@ int command_ask_status (const struct arguments *arguments, unsigned timeout,
                         json_t **node, char *error, size_t error_size);
 
 /* The same, with this OPTION of the request, such as "histograms", unless it is
- * NULL or the node's release does not have it.
+ * NULL.
  */
 int command_ask_with (const struct arguments *arguments, const char *option,
                       unsigned timeout, json_t **node, char *error,

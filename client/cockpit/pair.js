@@ -98,7 +98,7 @@ function arbiter(status) {
 
 /** @param {Status} status */
 function versions(status) {
-  return `${status.node} ${status.version || 'before-0.9.0'}, ` +
+  return `${status.node} ${status.version}, ` +
     `${peerName(status)} ${status['peer-version'] || 'unknown'}`;
 }
 

@@ -1,5 +1,4 @@
-// The parts of twinlog-json(5) and of cockpit.js that the page uses.  An
-// optional key is missing if the node runs an earlier release.
+// The parts of twinlog-json(5) and of cockpit.js that the page uses.
 
 type Tone = 'good' | 'warning' | 'danger' | 'info' | 'plain';
 type Child = Node | string | false | null | undefined;
@@ -82,23 +81,23 @@ interface Status {
   'next-text'?: string;
   'survival-verdict'?: string;
   'survival-reason'?: string;
-  'survival-text'?: string;
+  'survival-text': string;
   'write-through'?: {state: string, text: string} | null;
   'log-loss'?: string | null;
   takeover?: string;
   'takeover-verdict'?: string;
-  'takeover-text'?: string;
-  'takeover-problems'?: {text: string}[];
-  'takeover-warnings'?: {text: string}[];
+  'takeover-text': string;
+  'takeover-problems': {text: string}[];
+  'takeover-warnings': {text: string}[];
   machine?: {pools?: {name: string, place: string}[]} | null;
   service?: Service | null;
   'peer-service'?: Service | null;
   parameters?: Settings;
   'peer-parameters'?: Settings | null;
-  version?: string;
+  version: string;
   'peer-version'?: string | null;
   spool?: Spool | null;
-  history?: Interval[];
+  history: Interval[];
 }
 
 type Volume = Status | {name: string, error: string};

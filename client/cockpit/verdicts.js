@@ -76,17 +76,15 @@ function verdict(id, is, ...reasons) {
  * @param {boolean} stale
  */
 export function crashCard(status, stale) {
-  const silent = 'the node runs an earlier release, which does not say';
   const outdated = ['the status is out of date'];
-  const problems = (status['takeover-problems'] || []).map(({text}) => text);
-  const survival = [status['survival-text'] || silent];
+  const problems = status['takeover-problems'].map(({text}) => text);
+  const survival = [status['survival-text']];
   const moved = status['takeover-verdict'] === 'ready' && served(status);
   const both = doubleCrash(status, stale);
   const takeover = [
-    ...problems.length ? problems : [status['takeover-text'] || silent],
+    ...problems.length ? problems : [status['takeover-text']],
     moved && `it would serve ${moved}`,
-    ...(status['takeover-warnings'] || [])
-      .map(({text}) => state('warning', text))];
+    ...status['takeover-warnings'].map(({text}) => state('warning', text))];
 
   return card(
     'crash', 'If one machine crashes now', null,

@@ -165,8 +165,6 @@ function waits(history) {
  * @param {Interval[]} history
  */
 function excuse(status, history) {
-  if (!status.history)
-    return 'The node runs an earlier release, which keeps no history.';
   if (status.role !== 'Primary' && !history.some(({writes}) => writes))
     return 'This node has served no write. Only the primary serves writes.';
   return history.length ? '' : 'The node has just started.';

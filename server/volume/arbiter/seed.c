@@ -48,8 +48,8 @@ static const char *const refusals[] = {
                      "\"Two arbiters\" in twinlog-arbiter(7)",
     [TL_SEED_PEER] = "the peer was the last primary; run this on the peer",
     [TL_SEED_UNPROVEN] =
-        "the peer cannot confirm this view: its arbiter fails, it has no state "
-        "file, or a node runs an earlier release; " FORCE,
+        "the peer cannot confirm this view: its arbiter fails, or it has no "
+        "state file; " FORCE,
     [TL_SEED_OTHER_VOLUME] =
         "the arbiter's record is of another volume with this name; if no "
         "other pair uses it, use --force",
@@ -74,7 +74,7 @@ complain (int status, const char *volume, const char *text)
 
 static struct in_force in_force;
 
-/* An earlier release reports its arbiter disks, but not a command. */
+/* May the node use another arbiter than CONFIG names? */
 static bool
 is_reconfigured (const struct tl_node_config *config,
                  const struct volume_status *node)
