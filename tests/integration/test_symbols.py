@@ -11,7 +11,6 @@ PURE = re.compile(
     r'_GLOBAL.*|__(ctype|errno|stack|isoc.._str|v?snprintf|mem|str).*|XXH.*|'
     r'json_(?!load_file|(load|dump)fd?$|dump_file).*|mem.*|str.*|'
     r'stpcpy|bcmp|v?snprintf|calloc|reallocarray|free|gmtime_r|perror|exit')
-OLDEST_GLIBC = 34  # of 2.34
 
 
 def symbols(file):
@@ -101,30 +100,6 @@ def test_unique():
                'names with two definitions')
 
 
-def glibc_symbols(file, option):
-    """The name and the minor version of each."""
-    return [(name, int(minor)) for name, minor in re.findall(
-        r'(?m)^(\w+)@+GLIBC_2\.(\d+)',
-        pair.run(['nm', '-DP', option, str(file)]).stdout)]
-
-
-def test_oldest_glibc():
-    """A later glibc gives some old functions a new version or a prefix."""
-    libraries = re.findall(r'\S*/(?:lib[cm]\.so\.6|ld[-6]\S+)', pair.run(
-        ['ldd', f'{pair.BUILD}/client/twinlog']).stdout)
-    old = {name for library in libraries
-           for name, minor in glibc_symbols(library, '--defined-only')
-           if minor <= OLDEST_GLIBC}
-    pair.check('fork' in old and 'fsopen' not in old, 'glibc was read')
-    calls = {(name.removeprefix('__isoc23_'), target['name'])
-             for target in targets() if target['installed']
-             and target['type'] != 'custom'
-             for name, minor in glibc_symbols(target['filename'][0], '-u')}
-    pair.check(('fork', 'twinlog') in calls, 'the programs were read')
-    pair.equal(sorted(call for call in calls if call[0] not in old), [],
-               f'calls that glibc 2.{OLDEST_GLIBC} lacks')
-
-
 if __name__ == '__main__':
     pair.main(test_agent_has_no_io, test_volume_alone,
-              test_commands_have_no_node, test_unique, test_oldest_glibc)
+              test_commands_have_no_node, test_unique)

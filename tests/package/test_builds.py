@@ -12,9 +12,8 @@ from lib.pair import check, contains, equal
 
 LIBRARIES = {'etcd': 'libcurl', 'pacemaker': 'expat', 'rdma': 'librdmacm',
              'tests': 'check', 'ublk': 'liburing'}
-# Those of the features, and one that glibc 2.34 lacks.
 HEADERS = ('curl/curl.h', 'expat.h', 'rdma/rdma_cma.h', 'infiniband/verbs.h',
-           'check.h', 'liburing.h', 'linux/ublk_cmd.h', 'sys/pidfd.h')
+           'check.h', 'liburing.h')
 OFFER_UBLK = 0x5455
 
 
@@ -57,15 +56,14 @@ def test_options():
     work = Path(pair.make_directory())
     bare = without_dependencies(work)
     for name, library in LIBRARIES.items():
-        said = run(*setup(work / name, f'-Dwith:{name}=disabled'))
+        said = run(*setup(work / name, f'-D{name}=disabled'))
         equal(features(said), [other for other in LIBRARIES if other != name],
               f'the features without {name}')
         check('-Werror' not in (work / name / 'build.ninja').read_text(),
               'warnings are errors by default')
-        said = run(*bare, *setup(work / f'no-{name}', f'-Dwith:{name}=enabled'),
+        said = run(*bare, *setup(work / f'no-{name}', f'-D{name}=enabled'),
                    status=1)
-        contains(said.partition('ERROR')[2],
-                 ['ublk_cmd.h' if name == 'ublk' else library], 'the error')
+        contains(said.partition('ERROR')[2], [library], 'the error')
 
 
 def commands_name_the_feature(work, programs):

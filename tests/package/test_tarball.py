@@ -8,7 +8,7 @@ from pathlib import Path
 import machine
 from lib import pair
 from lib.packaged import outside
-from lib.pair import check, contains, equal
+from lib.pair import check, contains
 
 AS_BUILDER = 'setpriv --reuid=nobody --regid=nogroup --clear-groups'
 
@@ -16,7 +16,7 @@ AS_BUILDER = 'setpriv --reuid=nobody --regid=nogroup --clear-groups'
 def unpack(debian):
     """The folder of the sources, as the root sees it."""
     build = Path(pair.make_directory(), 'build')
-    outside('meson', 'setup', '-Dwith:tests=disabled', build, pair.SOURCE)
+    outside('meson', 'setup', '-Dtests=disabled', build, pair.SOURCE)
     outside('meson', 'dist', '-C', build, '--no-tests', '--allow-dirty',
             '--formats', 'gztar')
     tarball, = build.glob('meson-dist/*.tar.gz')
@@ -25,21 +25,9 @@ def unpack(debian):
     return '/srv/' + tarball.name.removesuffix('.tar.gz')
 
 
-def has_both_options(source):
-    for options, built in (
-            ('-Detcd=disabled -Dwith:rdma=disabled', 'pacemaker tests ublk'),
-            ('-Dauto_features=disabled -Dublk=enabled -Dwith:etcd=enabled',
-             'etcd ublk')):
-        said = outside('meson', 'setup', '--fatal-meson-warnings',
-                       *options.split(), pair.make_directory(), source)
-        equal(re.findall(r'(?m)^    (?!with )(\w+) *: YES$', said),
-              built.split(), f'the features with {options}')
-
-
 def test_clean_root():
     debian = machine.Machine()
     source = unpack(debian)
-    has_both_options(debian.path(source))
     debian.run('apt-get', 'build-dep', '-y', '--no-install-recommends', source)
     said = debian.run('sh', '-c', f'cd {source} && HOME=/nonexistent'
                       f' {AS_BUILDER} dpkg-buildpackage --no-sign',
