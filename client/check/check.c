@@ -204,9 +204,8 @@ check_pacemaker (const struct tl_node_config *config, struct report *report)
   if (!pacemaker_manages (config->volume))
     return false;
 #ifdef WITHOUT_PACEMAKER
-  add_problem (report,
-               "Pacemaker manages this volume, but twinlog was built "
-               "without its agents; build with -Dwith:pacemaker=enabled");
+  add_problem (report, "Pacemaker manages this volume, but twinlog was built "
+                       "without its agents; build with -Dpacemaker=enabled");
 #endif
   pacemaker_conflicts (&rivals, add_problem, report);
   return true;

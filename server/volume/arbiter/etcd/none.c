@@ -5,5 +5,5 @@ int
 main (void)
 {
   arbiter_fail ("twinlog was built without etcd; use another arbiter, or build "
-                "with -Dwith:etcd=enabled");
+                "with -Detcd=enabled");
 }
