@@ -55,7 +55,7 @@ def copy(work, options=()):
     """Copy the project, and set up work/build with these options of meson."""
     for folder in FOLDERS:
         shutil.copytree(ROOT / folder, work / folder, symlinks=True)
-    for file in ("LICENSE", "README.md", "meson.build"):
+    for file in ("LICENSE", "README.md", "meson.build", "meson_options.txt"):
         shutil.copy(ROOT / file, work)
     run(["meson", "setup", "build", "-Ddebug=false", *options], work,
         "meson setup")
