@@ -128,10 +128,13 @@ carry_out (const struct tl_action *action, const struct tl_event *event)
   case TL_DO_SEND:
     sends (action);
     break;
-  case TL_DO_CLOSE:
-    if (find (action->conn) != NULL)
-      find (action->conn)->id = 0;
+  case TL_DO_CLOSE: {
+    struct conn *conn = find (action->conn);
+
+    if (conn != NULL)
+      conn->id = 0;
     break;
+  }
   case TL_DO_DIAL:
     ck_assert (!life.dialling);
     life.dialling = true;
