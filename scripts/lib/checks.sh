@@ -42,21 +42,9 @@ current_commit() {
   echo "${commit:-unknown}${changes:++}"
 }
 
-# Version 14 defines the format. Later versions differ in spaces and in macros,
-# so they check only the line breaks outside of macros.
 check_format() {
-  local file files status=0 macros='/\\$/,/[^\\]$/d'
   cd "$ROOT" || return
-  mapfile -t files < <(sources | grep '\.[ch]$')
-  if [[ $(clang-format --version) = *" version 14."* ]]; then
-    clang-format --dry-run -Werror "${files[@]}"
-    return
-  fi
-  for file in "${files[@]}"; do
-    clang-format "$file" | sed "$macros" |
-      diff -uw --label "$file" <(sed "$macros" "$file") - || status=1
-  done
-  return "$status"
+  sources | grep '\.[ch]$' | xargs -d '\n' clang-format-22 --dry-run -Werror
 }
 
 check_shell() {
@@ -78,11 +66,23 @@ check_python() {
     grep -E '\.py$|/[^./]*$' | xargs -d '\n' /usr/bin/python3 -m flake8
 }
 
-# The page's types are in its comments, so tsc only checks them.  A Node.js
-# that is not Debian's does not look in /usr/share/nodejs.
+# The page's types are in its comments, so tsc only checks them.  npm installs
+# the tools below build/.
 check_javascript() {
-  cd "$ROOT/client/cockpit" &&
-    NODE_PATH=/usr/share/nodejs /usr/bin/eslint --format unix . && /usr/bin/tsc
+  local page=$ROOT/client/cockpit tools=$ROOT/build/javascript
+  if ! node -e 'process.exit(+(parseInt(process.versions.node) < 26))'; then
+    echo 'the checks of the Cockpit page need Node.js 26, with npm'
+    return 1
+  fi
+  if ! cmp -s "$page/lint/package-lock.json" "$tools/installed"; then
+    mkdir -p "$tools" && cp "$page"/lint/package*.json "$tools" &&
+      npm ci --prefix "$tools" --cache "$tools/cache" --ignore-scripts \
+        --no-audit --no-fund &&
+      cp "$tools"/{package-lock.json,installed} || return
+  fi
+  cd "$page" && cp lint/eslint.config.mjs "$tools" &&
+    "$tools/node_modules/.bin/eslint" -c "$tools/eslint.config.mjs" ./*.js &&
+    "$tools/node_modules/.bin/tsc"
 }
 
 # The files whose content is not in the last release, under any name. Without
@@ -121,21 +121,18 @@ c_files() {
 }
 
 # check_tidy BUILD STEPS COMMAND...: clang-tidy on the files that COMMAND lists.
-# The analyzer leaves a function after so many STEPS. Each version of clang has
-# different false alarms, so only version 14 runs it.  Each process gets one
+# The analyzer leaves a function after so many STEPS.  Each process gets one
 # file and one compile command: given more, the analyzer can mistake any
 # call for va_start.
 check_tidy() (
   less=("--extra-arg="{-Xclang,-analyzer-config,-Xclang,"max-nodes=$2"})
-  [[ $(clang-tidy --version) = *" version 14."* ]] ||
-    less=('--checks=-clang-analyzer-*' --extra-arg=-Wno-error)
   cd "$ROOT" && work=$(mktemp -d "$1/clang-tidy.XXXXXX") || exit
   trap 'rm -rf "$work"' EXIT
   jq 'unique_by(.file)' "$1/compile_commands.json" \
     >"$work/compile_commands.json" && "${@:3}" >"$work/files" || exit
   echo "$(wc -l <"$work/files") files"
-  xargs -r -a "$work/files" -d '\n' -n 1 -P "$(nproc)" clang-tidy -p "$work" \
-    --quiet "${less[@]}" 2>"$work/log" && exit
+  xargs -r -a "$work/files" -d '\n' -n 1 -P "$(nproc)" clang-tidy-22 \
+    -p "$work" --quiet "${less[@]}" 2>"$work/log" && exit
   grep -E 'error|rror while' "$work/log"
   exit 1
 )

@@ -83,7 +83,7 @@ FINDING = re.compile(r"^violation: (.*)|(\S+ runtime error: .*)|"
 
 
 def build(folder, names):
-    for program in ("meson", "clang", "llvm-cov"):
+    for program in ("meson", "clang-22", "llvm-cov-22"):
         if not shutil.which(program):
             raise Failed(f"there is no {program}; install it with "
                          "scripts/install-packages run fuzz")
@@ -91,7 +91,7 @@ def build(folder, names):
         # Without a path, each program leaves its counts where it was started.
         counts = shlex.quote(f"-fprofile-instr-generate={folder}/last.profraw")
         # Warnings are for the build with gcc to judge.
-        run(["env", "CC=clang", "meson", "setup", folder,
+        run(["env", "CC=clang-22", "meson", "setup", folder,
              "-Db_sanitize=address,undefined", "-Db_lundef=false",
              f"-Dc_args={FLAGS} {SPEED[folder]} {counts}",
              f"-Dc_link_args={counts}"], ROOT, "meson setup")
@@ -155,7 +155,7 @@ def coverage(folder, name):
     them, with its count, goes to NAME.lines.
     """
     results = folder / "results"
-    run(["llvm-profdata", "merge", "-o", f"{name}.profdata",
+    run(["llvm-profdata-22", "merge", "-o", f"{name}.profdata",
          f"{name}.profraw"], results, "llvm-profdata")
     words = [folder / "tests/fuzz" / name,
              f"-instr-profile={results / name}.profdata",
@@ -163,8 +163,8 @@ def coverage(folder, name):
              *(file for pattern in TARGETS[name].files.split()
                for file in sorted(ROOT.glob(pattern)))]
     (results / f"{name}.lines").write_text(
-        output(["llvm-cov", "show", *words]))
-    summary = output(["llvm-cov", "export", "-summary-only", *words])
+        output(["llvm-cov-22", "show", *words]))
+    summary = output(["llvm-cov-22", "export", "-summary-only", *words])
     lines = json.loads(summary)["data"][0]["totals"]["lines"]
     return lines["covered"], lines["count"]
 
