@@ -26,6 +26,15 @@ vm_cache() {
   echo "${TWINLOG_VM_CACHE:-$caches/twinlog/vm}"
 }
 
+# Checks the compiler that meson will choose.  clang claims to be GCC 4.
+require_gcc() {
+  local version
+  # shellcheck disable=SC2086  # CC can have arguments
+  version=$(${CC:-cc} -E -P - <<<__GNUC__ 2>/dev/null) || version=0
+  [ "$version" -ge 16 ] 2>/dev/null || fail "twinlog needs GCC 16, and\
+ ${CC:-cc} is missing or another compiler; set CC as README.md says"
+}
+
 # Can tests/vm make its guests from this machine's programs and apt sources?
 hosts_guests() {
   [ "$(uname -m)" = x86_64 ] &&

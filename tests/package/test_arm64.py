@@ -24,9 +24,9 @@ MODES = ('', '--reloads --unrest', '--zil', '--machines',
 LEFT_OUT = ('scripts-', 'store-kept')
 SEED = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
 CROSS_FILE = f'''[binaries]
-c = '{TRIPLET}-gcc'
-ar = '{TRIPLET}-ar'
-strip = '{TRIPLET}-strip'
+c = gcc / 'bin/cc'
+ar = gcc / 'usr/bin/{TRIPLET}-ar'
+strip = gcc / 'usr/bin/{TRIPLET}-strip'
 pkgconfig = 'pkg-config'
 [host_machine]
 system = 'linux'
@@ -83,7 +83,9 @@ def built():
     needed = outside(f'{pair.SOURCE}/scripts/install-packages', '--list', 'run')
     extract(root, machine.codename(), 'check', 'nbdkit', 'busybox-static',
             *(name for name in needed.split() if name.endswith('-dev')))
-    (work / 'cross').write_text(f"[constants]\nroot = '{root}'\n{CROSS_FILE}")
+    outside(f'{pair.SOURCE}/scripts/unpack-gcc', work / 'gcc', TRIPLET)
+    (work / 'cross').write_text(
+        f"[constants]\nroot = '{root}'\ngcc = '{work}/gcc'\n{CROSS_FILE}")
     outside('meson', 'setup', '--cross-file', work / 'cross', '--werror',
             '-Dauto_features=enabled', build, pair.SOURCE)
     tests, targets = (json.loads(outside('meson', 'introspect', option, build))
@@ -179,8 +181,8 @@ def initrd():
     outside('sh', '-ec', LAYOUT, tree, root, TRIPLET, pair.SOURCE)
     lines = []
     for name, (program, on_tmpfs) in units.items():
-        outside(f'{TRIPLET}-strip', '-o', tree / 'build' / name,
-                build / program)
+        outside(root.with_name('gcc') / f'usr/bin/{TRIPLET}-strip', '-o',
+                tree / 'build' / name, build / program)
         tmpfs = (f'mkdir /{name}; mount -t tmpfs -o size=8m none /{name};'
                  f' TL_TMPFS=/{name}')
         lines.append(f'{tmpfs * on_tmpfs} ./{name}; echo "result {name} $?"')

@@ -67,14 +67,29 @@ def test_host_without_guests():
     equal(said.count('\n'), 1, 'the lines of the refusal')
 
 
+def compiler(version):
+    """The folder of a cc that preprocesses __GNUC__ to VERSION."""
+    program = Path(pair.make_directory(), 'cc')
+    program.write_text(f'#!/bin/sh\necho {version}\n')
+    program.chmod(0o755)
+    return program.parent
+
+
+def test_old_compiler():
+    for name in (f'{compiler(15)}/cc', '/nonexistent/cc'):
+        said = install(['run'], 'libuv1-dev', {}, 1, ['env', f'CC={name}'])
+        contains(said, ['needs GCC 16', name], 'the refusal')
+        equal(said.count('\n'), 1, 'the lines of the refusal')
+
+
 def test_without_apt():
-    programs = pair.make_directory()
+    programs = compiler(16)
     for name in ('date', 'dirname'):
         os.symlink(shutil.which(name), f'{programs}/{name}')
-    contains(outside('env', f'PATH={programs}', SCRIPT, 'run'),
+    contains(outside('env', f'PATH={programs}', 'CC=', SCRIPT, 'run'),
              ['has no apt', ' meson ninja-build '], 'the list')
 
 
 if __name__ == '__main__':
     pair.main(test_other_flavours, test_conflict, test_host_without_guests,
-              test_without_apt)
+              test_old_compiler, test_without_apt)

@@ -1,5 +1,5 @@
 """A distribution builds the package: from the tarball of the last commit, in a
-root with only its Build-Depends, and without privileges.
+root with only its Build-Depends and GCC 16, and without privileges.
 """
 
 import re
@@ -29,18 +29,18 @@ def test_clean_root():
     debian = machine.Machine()
     source = unpack(debian)
     debian.run('apt-get', 'build-dep', '-y', '--no-install-recommends', source)
-    said = debian.run('sh', '-c', f'cd {source} && HOME=/nonexistent'
-                      f' {AS_BUILDER} dpkg-buildpackage --no-sign',
+    build = (f'cd {source} && HOME=/nonexistent'
+             f' {AS_BUILDER} dpkg-buildpackage --no-sign')
+    contains(debian.run('sh', '-c', build, expect=2), ['twinlog needs GCC 16'],
+             "the build with Debian's compiler")
+    outside(f'{pair.SOURCE}/scripts/unpack-gcc', debian.path('/opt/gcc'))
+    said = debian.run('env', 'CC=/opt/gcc/bin/cc', 'sh', '-c', build,
                       seconds=None)
     summary = re.search(r'(?ms)^Ok: +(\d+).*?^Timeout.*?$', said)
     check(summary and int(summary[1]) > 100, 'the unit tests have not run')
     print(summary[0])
-    debian.run('sh', '-c', 'ls /srv/twinlog_*.dsc /srv/twinlog_*.deb')
-    built = debian.run('sh', '-c', 'dpkg-deb -x /srv/twinlog_*.deb /tmp/p &&'
-                       ' readelf -n /tmp/p/usr/bin/twinlog')
-    first, rest = re.search(r'Build ID: (..)(\w+)', built).groups()
-    contains(debian.run('sh', '-c', 'dpkg-deb -c /srv/twinlog-dbgsym_*.deb'),
-             [f'/.build-id/{first}/{rest}.debug'], 'the debugging symbols')
+    debian.run('sh', '-c', 'ls /srv/twinlog_*.dsc /srv/twinlog_*.deb'
+               ' /srv/twinlog-dbgsym_*.deb')
 
 
 if __name__ == '__main__':

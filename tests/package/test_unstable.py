@@ -10,7 +10,7 @@ from lib import pair
 INSIDE = '''apt-get install -qy --no-install-recommends rust-coreutils
 PATH=/usr/lib/cargo/bin/coreutils:$PATH
 env --version | grep uutils
-gcc --version; nbdkit --version; getconf GNU_LIBC_VERSION
+cc --version; nbdkit --version; getconf GNU_LIBC_VERSION
 exec scripts/run-tests'''
 
 

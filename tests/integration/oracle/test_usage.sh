@@ -22,6 +22,8 @@ refused "$scripts/quickstart" --fast
 refused "$scripts/install-packages" everything
 refused "$scripts/install-packages"
 refused "$scripts/run-tests" --fast
-for script in quickstart install-packages run-tests; do
+refused "$scripts/unpack-gcc"
+refused "$scripts/unpack-gcc" "$scripts"
+for script in quickstart install-packages run-tests unpack-gcc; do
   "$scripts/$script" --help | grep -q "^usage: scripts/$script "
 done
