@@ -20,7 +20,8 @@ def outside(*command):
 
 def cached(folder, key, source):
     """The package of the tree SOURCE, as a copy that belongs to the calling
-    test.  FOLDER, in the build, keeps the package of one KEY."""
+    test, with its twinlog-dbgsym beside it.  FOLDER, in the build, keeps the
+    packages of one KEY."""
     own, cache = Path(pair.make_directory()), Path(pair.BUILD, folder)
     with open(cache.with_suffix('.lock'), 'w') as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -30,8 +31,9 @@ def cached(folder, key, source):
             new.mkdir(parents=True)
             outside(Path(source, 'scripts/build-package'), new)
             new.rename(cache / key)
-        package, = (cache / key).glob('twinlog_*_*.deb')
-        return shutil.copy(package, own)
+        shutil.copytree(cache / key, own, dirs_exist_ok=True)
+        package, = own.glob('twinlog_*_*.deb')
+        return str(package)
 
 
 def build():

@@ -5,6 +5,7 @@ removal leave it alone, and a purge deletes what nobody can need.
 
 import os
 import re
+from pathlib import Path
 
 import machine
 from lib import packaged, pair
@@ -22,6 +23,29 @@ def build():
                       env={**os.environ, 'TMPDIR': pair.make_directory()})
     pair.equal(result.returncode, 0, f'lintian: {result.stdout}')
     return package
+
+
+def has_good_binaries(package):
+    """Each has its symbols, is hardened, and needs nothing of the compiler."""
+    root = Path(pair.make_directory())
+    symbols = list(Path(package).parent.glob('twinlog-dbgsym_*'))
+    pair.equal(len(symbols), 1, 'the packages of symbols')
+    packaged.outside('dpkg-deb', '-x', package, root)
+    binaries = [file for file in root.rglob('*') if not file.is_symlink()
+                and file.is_file() and file.read_bytes().startswith(b'\x7fELF')]
+    pair.contains(' '.join(file.name for file in binaries),
+                  ['twinlog-unit', 'nbdkit-twinlog-plugin.so'], 'the binaries')
+    listing = packaged.outside('dpkg-deb', '-c', symbols[0])
+    for file in binaries:
+        said = packaged.outside('readelf', '-W', '--notes', '--dynamic',
+                                '--segments', '--dyn-syms', file)
+        pair.contains(said, ['Build ID', 'GNU_RELRO', 'BIND_NOW',
+                             '__stack_chk_fail'], file.name)
+        first, rest = re.search(r'Build ID: (..)(\w+)', said).groups()
+        pair.contains(listing, [f'/.build-id/{first}/{rest}.debug'],
+                      f'the symbols of {file.name}')
+        pair.equal(re.findall(r'R(?:UN)?PATH.*|libgcc_s|libatomic', said), [],
+                   f'what {file.name} needs of the compiler')
 
 
 def later(package):
@@ -124,6 +148,7 @@ def removed(debian, both):
 
 def test_installed():
     package = build()
+    has_good_binaries(package)
     debian = machine.Machine()
     debian.run('apt-get', 'install', '-y', 'systemd-standalone-sysusers')
     pair.contains(install(debian, package, '--simulate'),
