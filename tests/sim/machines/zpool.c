@@ -155,9 +155,12 @@ note (struct slogs *slogs, const unsigned noted[SLOGS])
   slogs->removed_noted = false;
   for (unsigned i = 0; i < SLOGS; i++)
     slogs->of[i].noted = false;
-  for (unsigned i = 0; i < SLOGS && noted[i]; i++)
-    if (slog_find (slogs, noted[i]))
-      slog_find (slogs, noted[i])->noted = true;
+  for (unsigned i = 0; i < SLOGS && noted[i]; i++) {
+    struct slog *slog = slog_find (slogs, noted[i]);
+
+    if (slog)
+      slog->noted = true;
+  }
 }
 
 /* Without the device the command succeeds, and the log has failed. */
@@ -243,7 +246,9 @@ finish (struct sim *sim, struct machine *machine, const struct zpool *zpool,
     return zfs_commit (sim, machine, zpool->pool);
   zfs_relabel (&machine->imports[zpool->pool]);
   sim_count (sim, T_RENEWED_LOGS);
-  *slog_find (&machine->imports[zpool->pool].slogs, 0) = (struct slog){
+  struct slog *unused = slog_find (&machine->imports[zpool->pool].slogs, 0);
+  assert (unused);
+  *unused = (struct slog){
       .id = zpool->slog, .state = TL_LOG_ONLINE, .added_at = sim->now};
   if (!zfs_commit (sim, machine, zpool->pool))
     return false;
