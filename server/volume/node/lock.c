@@ -43,7 +43,7 @@ tl_wake_later (struct tl_node *node, _Atomic uint32_t *state)
 void
 tl_unlock (struct tl_node *node)
 {
-  _Atomic uint32_t *wakes[TL_WAKES];
+  UNZEROED _Atomic uint32_t *wakes[TL_WAKES];
   unsigned n = node->n_wakes;
 
   for (unsigned i = 0; i < n; i++)

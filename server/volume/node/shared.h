@@ -39,6 +39,11 @@
 #include <stdatomic.h>
 #include <uv.h>
 
+/* Exempts a large buffer from -fhardened's zeroing, which every request would
+ * pay for.
+ */
+#define UNZEROED __attribute__ ((uninitialized))
+
 struct tl_client {
   uint64_t epoch;
   struct tl_plain plain;

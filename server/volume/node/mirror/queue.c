@@ -323,7 +323,7 @@ static void
 send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
             struct tl_copy *copy)
 {
-  struct iovec iovecs[2 * ENTRIES];
+  UNZEROED struct iovec iovecs[2 * ENTRIES];
   struct msghdr message = {.msg_iov = iovecs};
   struct batch batch;
   ssize_t n;

@@ -133,7 +133,7 @@ advance (struct tl_nbd_client *client, uint64_t n)
 void
 tl_nbd_send (struct tl_nbd_client *client)
 {
-  struct iovec iovecs[2 * ANSWERS];
+  UNZEROED struct iovec iovecs[2 * ANSWERS];
   struct msghdr message = {.msg_iov = iovecs};
   size_t sent = 0;
   ssize_t n;
