@@ -5,6 +5,7 @@
  *   PATH.late    writes wait; PATH.waits shows that one does
  *   PATH.fenced  writes fail as under another machine's reservation
  */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -42,6 +43,14 @@ pread64 (int fd, void *buffer, size_t size, off64_t offset)
   while (has (fd, ".hangs"))
     usleep (10000);
   return preadv (fd, &part, 1, offset);
+}
+
+/* A fortified program calls this if the compiler knows the buffer's size. */
+EXPORT ssize_t
+__pread64_chk (int fd, void *buffer, size_t size, off64_t offset, size_t room)
+{
+  assert (size <= room);
+  return pread64 (fd, buffer, size, offset);
 }
 
 EXPORT ssize_t

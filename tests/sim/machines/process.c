@@ -1,8 +1,6 @@
 /* Processes as coroutines.  Each begins with setcontext, and then switches with
  * _longjmp, which makes no system call.
  */
-#undef _FORTIFY_SOURCE /* it refuses a jump to another stack */
-
 #include "machines.h"
 
 #include <sanitizer/asan_interface.h>
