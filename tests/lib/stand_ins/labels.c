@@ -3,6 +3,7 @@
  */
 #include "label_pack.h"
 
+#include <assert.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -143,6 +144,14 @@ pread64 (int fd, void *buf, size_t nbytes, off_t offset)
       add_checksum (buf, offset);
   }
   return (ssize_t)nbytes;
+}
+
+/* A fortified program calls this if the compiler knows the buffer's size. */
+ssize_t
+__pread64_chk (int fd, void *buf, size_t nbytes, off_t offset, size_t room)
+{
+  assert (nbytes <= room);
+  return pread64 (fd, buf, nbytes, offset);
 }
 
 off_t
