@@ -104,6 +104,8 @@ START_TEST (calls_of_nfsd)
   socklen_t length = sizeof at;
   unsigned port;
 
+  if (geteuid () != 0)
+    return; /* the call comes from a privileged port */
   begin ();
   ck_assert (bind (server, (struct sockaddr *)&at, length) == 0 &&
              getsockname (server, (struct sockaddr *)&at, &length) == 0);
