@@ -4,6 +4,7 @@
 #include "query/facts.h"
 #include "query/in_force.h"
 #include "lib/allocate.h"
+#include "lib/child.h"
 #include "lib/host.h"
 #include "lib/run.h"
 #include "lib/say.h"
@@ -16,7 +17,6 @@
 #include <pwd.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define HELP "; see twinlog help arbiter"
@@ -79,13 +79,13 @@ call (const char *command, option_set passed, const char *const *words)
   for (const int *s = (const int[]){SIGINT, SIGHUP, SIGTERM, 0}; *s; s++)
     if (signal (*s, forward) == SIG_IGN)
       signal (*s, SIG_IGN);
-  child = fork ();
+  child = child_fork (CHILD_OUTLIVES);
   if (child == 0)
     _exit (become (command, passed, words));
-  if (child == -1 || waitpid (child, &status, 0) == -1)
+  if ((status = child_wait (child)) == CHILD_LOST)
     return command_complain (ARBITER_UNKNOWN, "cannot run the arbiter: %m");
   child = 0;
-  return WIFEXITED (status) ? WEXITSTATUS (status) : ARBITER_UNKNOWN;
+  return child_exit_code (status, ARBITER_UNKNOWN);
 }
 
 /* Is the first word of COMMAND the program NAME, in any directory? */

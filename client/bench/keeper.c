@@ -1,4 +1,5 @@
 #include "bench/pair.h"
+#include "lib/child.h"
 #include "lib/say.h"
 
 #include "lib/exit.h"
@@ -10,12 +11,9 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
-
-#define INTERVAL 20 /* milliseconds between looks at the nodes */
 
 /* In the node's process. */
 static void
@@ -36,7 +34,6 @@ become_node (const struct pair_plan *plan, unsigned i)
   snprintf (listen, sizeof listen, "listen=127.0.0.1:%u", plan->port[i]);
   snprintf (peer, sizeof peer, "peer=127.0.0.1:%u", plan->port[1 - i]);
   snprintf (size, sizeof size, "%u", PAIR_SIZE);
-  prctl (PR_SET_PDEATHSIG, SIGKILL);
   for (int number = 1; number < 32; number++)
     signal (number, SIG_DFL);
   fd = open (log, O_WRONLY | O_CREAT | O_APPEND, 0600);
@@ -74,33 +71,31 @@ remove_tree (const char *directory)
 static void
 keep (const struct pair_plan *plan, int leash, int report)
 {
-  struct pollfd let_go = {leash, POLLIN, 0};
+  struct pollfd ends[3] = {[2] = {leash, POLLIN, 0}};
   pid_t nodes[2];
-  bool told = false;
+  bool started = true, told;
 
   setsid ();
   for (int number = 1; number < 32; number++)
     if (number != SIGCHLD)
       signal (number, SIG_IGN);
   for (unsigned i = 0; i < 2; i++) {
-    nodes[i] = fork ();
+    nodes[i] = child_fork (SIGKILL);
     if (nodes[i] == 0)
       become_node (plan, i);
+    ends[i] = (struct pollfd){pidfd_open (nodes[i], 0), POLLIN, 0};
+    started &= ends[i].fd != -1;
   }
   told = write (report, nodes, sizeof nodes) != sizeof nodes;
-  while (poll (&let_go, 1, told ? -1 : INTERVAL) == 0)
-    for (unsigned i = 0; i < 2 && !told; i++) {
-      siginfo_t info = {.si_pid = 0};
-
-      if (nodes[i] == -1 || (waitid (P_PID, (id_t)nodes[i], &info,
-                                     WEXITED | WNOHANG | WNOWAIT) == 0 &&
-                             info.si_pid != 0))
-        told = write (report, &nodes[i], sizeof nodes[i]) != 0;
-    }
+  poll (ends, 3, started ? -1 : 0);
+  for (unsigned i = 0; i < 2 && !told; i++)
+    if (ends[i].fd == -1 || ends[i].revents)
+      told = write (report, &nodes[i], sizeof nodes[i]) != 0;
+  poll (&ends[2], 1, -1);
   for (unsigned i = 0; i < 2; i++)
     if (nodes[i] > 0) {
       kill (nodes[i], SIGKILL);
-      waitpid (nodes[i], NULL, 0);
+      child_wait (nodes[i]);
     }
   remove_tree (plan->directory);
   _exit (0);
@@ -114,7 +109,7 @@ keeper_start (struct bench_pair *pair, const struct pair_plan *plan,
   pid_t nodes[2] = {-1, -1};
 
   if (pipe2 (leash, O_CLOEXEC) == -1 || pipe2 (reports, O_CLOEXEC) == -1 ||
-      (pair->keeper = fork ()) == -1) {
+      (pair->keeper = child_fork (CHILD_OUTLIVES)) == -1) {
     command_explain (TL_FAILED, error, error_size, "cannot start a pair: %m");
     for (unsigned i = 0; i < 2; i++) {
       close (leash[i]);

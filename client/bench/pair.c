@@ -1,4 +1,5 @@
 #include "bench/pair.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "query/control.h"
 #include "wait.h"
@@ -15,7 +16,6 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -276,6 +276,5 @@ void
 pair_end (struct bench_pair *pair)
 {
   close (pair->leash);
-  while (waitpid (pair->keeper, NULL, 0) == -1 && errno == EINTR)
-    ;
+  child_wait (pair->keeper);
 }

@@ -1,4 +1,5 @@
 #include "bench/scratch.h"
+#include "lib/child.h"
 #include "lib/host.h"
 #include "lib/run.h"
 #include "lib/say.h"
@@ -22,7 +23,6 @@
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define PREFIX "/twinlog-bench-"
@@ -320,7 +320,7 @@ scratch_begin (struct scratch *s)
     return command_complain (TL_FAILED, "cannot begin: %m");
   snprintf (s->name, sizeof s->name, "%s" PREFIX "%016" PRIx64, s->parent, id);
   s->leash = ends[0];
-  s->keeper = fork ();
+  s->keeper = child_fork (CHILD_OUTLIVES);
   if (s->keeper == 0) {
     close (s->leash);
     _exit (keep (s, ends[1]));
@@ -343,10 +343,8 @@ scratch_end (struct scratch *s)
     close (s->leash);
   if (s->keeper == -1)
     return TL_DONE;
-  if (TEMP_FAILURE_RETRY (waitpid (s->keeper, &status, 0)) != -1 &&
-      WIFEXITED (status))
-    return WEXITSTATUS (status);
-  return remove_own (s);
+  status = child_exit_code (child_wait (s->keeper), -1);
+  return status == -1 ? remove_own (s) : status;
 }
 
 int

@@ -4,6 +4,7 @@
  */
 #include "unit/unit.h"
 #include "arbiter/table.h"
+#include "lib/child.h"
 #include "lib/say.h"
 #include "lib/run.h"
 
@@ -15,7 +16,6 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define CHILDREN 64 /* far more than the processes of rule A4 */
@@ -54,12 +54,12 @@ serve (const char *path, ino_t inode, int listener)
     poll (waits, 2, 5000);
     while (read (waits[1].fd, events, sizeof events) > 0)
       continue;
-    while (waitpid (-1, NULL, WNOHANG) > 0)
+    while (child_poll_any (NULL))
       children--;
     client = accept (listener, NULL, NULL);
     if (client == -1)
       continue;
-    child = children < CHILDREN ? fork () : -1;
+    child = children < CHILDREN ? child_fork (CHILD_OUTLIVES) : -1;
     if (child == 0) {
       close (listener);
       answer (client);

@@ -1,5 +1,7 @@
 #include "run.h"
 
+#include "child.h"
+#include "cleanup.h"
 #include "clock.h"
 #include "host.h"
 #include "allocate.h"
@@ -12,16 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
+#include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define PATIENCE 10           /* times the limit, for a program at work */
 #define LOOK_EVERY 1000       /* milliseconds between calls of host_at_work */
-#define WITHOUT_PIDFD 10      /* milliseconds between two calls of waitpid */
 #define MOST_TEXT (16L << 20) /* bytes of output that are kept */
 
 /* Output goes to files in memory.  Unlike a pipe, a file neither blocks nor
@@ -34,61 +33,15 @@ struct child {
   int pidfd; /* only after run_start */
 };
 
-/* A child that reached its limit, and has not been reaped. */
-struct abandoned {
-  struct abandoned *next;
-  pid_t pid, parent;
-  char subject[];
-};
-
 static int64_t deadline = INT64_MAX;
-
-static struct abandoned *abandoned;
-
-static void
-abandon (pid_t pid, const char *subject)
-{
-  size_t length = subject ? strlen (subject) : 0;
-  struct abandoned *entry = allocate (1, sizeof *entry + length + 1);
-
-  *entry = (struct abandoned){abandoned, pid, getpid ()};
-  if (subject)
-    memcpy (entry->subject, subject, length);
-  abandoned = entry;
-}
-
-/* A fork of the caller inherits the list, but not the children. */
-static void
-reap (void)
-{
-  for (struct abandoned **link = &abandoned, *entry; (entry = *link);)
-    if (entry->parent == getpid () && waitpid (entry->pid, NULL, WNOHANG) == 0)
-      link = &entry->next;
-    else {
-      *link = entry->next;
-      free (entry);
-    }
-}
-
-static bool
-piled_up (const char *subject)
-{
-  unsigned n = 0;
-
-  for (struct abandoned *entry = abandoned; entry; entry = entry->next)
-    n += strcmp (entry->subject, subject) == 0;
-  return n >= RUN_PILE;
-}
 
 /* Above 2, also if the caller has closed a standard descriptor. */
 static int
 new_output (void)
 {
-  int low = memfd_create ("twinlog-output", MFD_CLOEXEC);
+  AUTO_CLOSE int low = memfd_create ("twinlog-output", MFD_CLOEXEC);
   int fd = low < 0 ? -1 : fcntl (low, F_DUPFD_CLOEXEC, 3);
 
-  if (low >= 0)
-    close (low);
   if (fd >= 0)
     fcntl (fd, F_SETFL, O_APPEND);
   return fd;
@@ -115,12 +68,10 @@ take_text (int fd, size_t *length)
 static void
 close_others (int keep)
 {
-  if (keep > 2) {
+  if (keep > 2)
     fcntl (keep, F_SETFD, 0);
-    if (keep > 3 && close_range (3, keep - 1, 0) != 0)
-      for (int fd = 3; fd < keep; fd++)
-        close (fd);
-  }
+  if (keep > 3)
+    close_range (3, keep - 1, 0);
   closefrom (keep > 2 ? keep + 1 : 3);
 }
 
@@ -148,9 +99,8 @@ be_child (const struct run *run, const struct child *child,
              (unsigned)run->user);
   else {
     /* A reservation command must not outlive the lock of its caller. */
-    if (!run->patient &&
-        (prctl (PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid () != parent))
-      _exit (RUN_MISSING);
+    if (!run->patient)
+      child_tie (parent, SIGKILL);
     if (run->env)
       putenv ((char *)run->env);
     if (run->without_dns) {
@@ -187,10 +137,11 @@ start (struct run *run, struct child *child, const struct rlimit *files)
   pid_t parent = getpid ();
   sigset_t all, before;
   char **text;
-  int error;
+  int error, pidfd = -1;
 
   *child = (struct child){-1, -1, -1, child->started, now, now, -1};
-  if (run->argv == NULL || late || (run->subject && piled_up (run->subject))) {
+  if (run->argv == NULL || late ||
+      (run->subject && child_count_abandoned (run->subject) >= RUN_PILE)) {
     finish (run, child, run->argv ? RUN_HUNG : RUN_MISSING);
     return -1;
   }
@@ -199,14 +150,20 @@ start (struct run *run, struct child *child, const struct rlimit *files)
   sigprocmask (SIG_SETMASK, &all, &before);
   if ((child->output = new_output ()) >= 0 &&
       (!run->stderr_apart || (child->errors = new_output ()) >= 0))
-    child->pid = fork ();
+    child->pid = child_fork (CHILD_OUTLIVES);
   if (child->pid == 0)
     be_child (run, child, files, parent);
+  /* new_output has left a descriptor free for this. */
+  if (child->pid > 0)
+    pidfd = pidfd_open (child->pid, 0);
   error = errno;
   sigprocmask (SIG_SETMASK, &before, NULL);
-  if (child->pid > 0)
-    return (int)syscall (SYS_pidfd_open, child->pid, 0);
+  if (pidfd != -1)
+    return pidfd;
 
+  run_kill (child);
+  if (child->pid > 0)
+    child_abandon (child->pid, NULL);
   finish (run, child, RUN_MISSING);
   text = run->stderr_apart ? &run->errors : &run->output;
   free (*text);
@@ -226,14 +183,10 @@ check (struct run *run, struct child *child)
    */
   int64_t now = clock_milliseconds (), end = child->started + run->limit;
   int64_t next = end;
-  int status;
-  pid_t reaped = waitpid (child->pid, &status, WNOHANG);
+  int status = child_poll (child->pid);
 
-  if (reaped != 0) {
-    finish (run, child,
-            reaped < 0           ? RUN_MISSING
-            : WIFEXITED (status) ? WEXITSTATUS (status)
-                                 : 128 + WTERMSIG (status));
+  if (status != CHILD_RUNS) {
+    finish (run, child, child_shell_code (status));
     return INT64_MAX;
   }
   if (run->limit == 0)
@@ -254,7 +207,7 @@ check (struct run *run, struct child *child)
     return earlier (next, deadline);
   if (!run->patient)
     run_kill (child);
-  abandon (child->pid, run->subject);
+  child_abandon (child->pid, run->subject);
   finish (run, child, RUN_HUNG);
   return INT64_MAX;
 }
@@ -267,10 +220,8 @@ advance (struct run *run, struct child *child, int *pidfd,
   int64_t next = check (run, child);
 
   if (child->pid != 0)
-    return *pidfd >= 0 ? next
-                       : earlier (next, clock_milliseconds () + WITHOUT_PIDFD);
-  if (*pidfd >= 0)
-    close (*pidfd);
+    return next;
+  close (*pidfd);
   *pidfd = -1;
   if (run->status == RUN_HUNG || run->then == NULL || !run->then (run))
     return INT64_MAX;
@@ -282,15 +233,15 @@ advance (struct run *run, struct child *child, int *pidfd,
 void
 run_some (struct run *runs, unsigned n, unsigned most)
 {
-  struct child *children = allocate (n, sizeof *children);
-  struct pollfd *exits = allocate (n, sizeof *exits);
+  AUTO_FREE struct child *children = allocate (n, sizeof *children);
+  AUTO_FREE struct pollfd *exits = allocate (n, sizeof *exits);
   unsigned begun = 0, running = 0, counted = 0;
   struct rlimit files;
 
   /* Each child takes up to three descriptors, and there may be hundreds. */
   getrlimit (RLIMIT_NOFILE, &files);
   setrlimit (RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
-  reap ();
+  child_reap_abandoned ();
   while (begun < n || running > 0) {
     int64_t next = INT64_MAX, wait;
 
@@ -318,8 +269,6 @@ run_some (struct run *runs, unsigned n, unsigned most)
       poll (exits, begun, (int)wait);
   }
   setrlimit (RLIMIT_NOFILE, &files);
-  free (children);
-  free (exits);
 }
 
 void

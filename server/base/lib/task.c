@@ -1,24 +1,20 @@
 #include "task.h"
 
-#include <signal.h>
-#include <stdlib.h>
+#include "child.h"
+
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 pid_t
 task_fork (int *fd)
 {
-  pid_t parent = getpid (), child;
+  pid_t child;
 
   if ((*fd = memfd_create ("twinlog-task", MFD_CLOEXEC)) == -1)
     return -1;
-  child = fork ();
+  child = child_fork (SIGKILL);
   if (child == -1)
     close (*fd);
-  if (child == 0 &&
-      (prctl (PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid () != parent))
-    _exit (EXIT_FAILURE);
   return child;
 }
 

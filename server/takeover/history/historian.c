@@ -5,6 +5,7 @@
 #include "history/observer.h"
 #include "history/outbox.h"
 #include "lib/allocate.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 #include "lib/journal.h"
@@ -17,7 +18,6 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <sys/random.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Milliseconds. */
@@ -247,7 +247,7 @@ begin_errand (struct errand *errand)
 static bool
 errand_has_ended (struct errand *errand)
 {
-  if (!errand->pid || waitpid (errand->pid, NULL, WNOHANG) == 0)
+  if (!errand->pid || child_poll (errand->pid) == CHILD_RUNS)
     return false;
   errand->pid = 0;
   return true;

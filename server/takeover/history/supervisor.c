@@ -3,6 +3,7 @@
  */
 #include "history/historian.h"
 #include "history/exchange.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/journal.h"
 
@@ -10,7 +11,6 @@
 #include <stdatomic.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Milliseconds. */
@@ -108,19 +108,6 @@ historian_report (struct tl_agent_report *report)
 
 /* ---- In the supervisor ---- */
 
-static pid_t
-spawn (const struct historian_order *order, const sigset_t *blocked, bool again)
-{
-  pid_t parent = getpid (), child = fork ();
-
-  if (child != 0)
-    return child;
-  if (prctl (PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid () != parent)
-    _exit (EXIT_FAILURE);
-  sigprocmask (SIG_UNBLOCK, blocked, NULL);
-  historian_run (order, again);
-}
-
 /* An agent that cannot start leaves no events. */
 static void
 supervise (const struct historian_order *order, const sigset_t *ends)
@@ -129,9 +116,12 @@ supervise (const struct historian_order *order, const sigset_t *ends)
   pid_t child = -1;
 
   while (sigtimedwait (ends, NULL, &pause) == -1)
-    if (board->watching &&
-        (child == -1 || waitpid (child, NULL, WNOHANG) != 0)) {
-      child = spawn (order, ends, board->node[0]);
+    if (board->watching && child_poll (child) != CHILD_RUNS) {
+      child = child_fork (SIGKILL);
+      if (child == 0) {
+        sigprocmask (SIG_UNBLOCK, ends, NULL);
+        historian_run (order, board->node[0]);
+      }
       pause = (struct timespec){.tv_sec = RESTART_AFTER / 1000};
     }
   if (child != -1)
@@ -149,7 +139,8 @@ historian_start (const struct historian_order *order)
 {
   void *shared = mmap (NULL, sizeof *board, PROT_READ | PROT_WRITE,
                        MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  pid_t watcher = getpid (), child = shared == MAP_FAILED ? -1 : fork ();
+  pid_t watcher = getpid ();
+  pid_t child = shared == MAP_FAILED ? -1 : child_fork (CHILD_OUTLIVES);
   sigset_t ends;
 
   if (child == -1) {
@@ -165,7 +156,7 @@ historian_start (const struct historian_order *order)
   sigprocmask (SIG_BLOCK, &ends, NULL);
   prctl (PR_SET_NAME, "historian");
   unsetenv ("NOTIFY_SOCKET"); /* no mailer may speak for the unit */
-  if (prctl (PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid () == watcher)
-    supervise (order, &ends);
+  child_tie (watcher, SIGTERM);
+  supervise (order, &ends);
   _exit (EXIT_SUCCESS);
 }

@@ -1,13 +1,13 @@
 /* A job is a fork of the watcher. */
 #include "machine/here.h"
+#include "lib/child.h"
 #include "lib/task.h"
 #include "query/wake.h"
 
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
+#include <sys/pidfd.h>
 #include <sys/uio.h>
-#include <sys/wait.h>
 
 #define JOBS_MAX 16
 
@@ -20,7 +20,7 @@ static unsigned n_exits;
 static void
 watch_exit (pid_t child)
 {
-  int fd = n_exits < JOBS_MAX ? (int)syscall (SYS_pidfd_open, child, 0) : -1;
+  int fd = n_exits < JOBS_MAX ? pidfd_open (child, 0) : -1;
 
   if (fd != -1)
     exits[n_exits++] = (struct pollfd){fd, POLLIN, 0};
@@ -76,7 +76,7 @@ machine_start_job (struct job *job, job_function *function, void *state,
 bool
 machine_job_has_ended (struct job *job, void **result)
 {
-  if (waitpid (job->id, NULL, WNOHANG) == 0)
+  if (child_poll (job->id) == CHILD_RUNS)
     return false;
   job->id = 0;
   *result = read_result (job->channel);

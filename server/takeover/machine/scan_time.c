@@ -6,6 +6,7 @@
  * recorded, so the holders need no order among themselves.
  */
 #include "machine/here.h"
+#include "lib/child.h"
 
 #include <stdcountof.h>
 #include <sys/file.h>
@@ -69,7 +70,7 @@ restore (int flags)
 static int
 start_guard (const char *const *argv)
 {
-  pid_t guard = fork ();
+  pid_t guard = child_fork (CHILD_OUTLIVES);
 
   if (guard == 0 && chdir ("/") == 0)
     restore (0);

@@ -2,15 +2,14 @@
 #include "probes/probes.h"
 #include "query/status.h"
 #include "status/read.h"
+#include "lib/child.h"
 #include "lib/clock.h"
-#include "lib/task.h"
 
 #include "config/address.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Milliseconds. */
@@ -95,12 +94,12 @@ read_status (struct probe_orders *orders, const json_t *status)
 static void
 start (struct prober *p)
 {
-  int ends[2], unused;
+  int ends[2];
 
   p->start_at = clock_milliseconds () + RESTART;
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1)
     return;
-  p->child = task_fork (&unused);
+  p->child = child_fork (SIGKILL);
   if (p->child == 0) {
     dup2 (ends[1], STDIN_FILENO);
     closefrom (STDERR_FILENO + 1);
@@ -108,9 +107,10 @@ start (struct prober *p)
   }
   close (ends[1]);
   p->fd = ends[0];
-  close (p->child == -1 ? p->fd : unused);
-  if (p->child == -1)
+  if (p->child == -1) {
+    close (p->fd);
     p->child = 0;
+  }
 }
 
 static void
@@ -122,7 +122,7 @@ exchange (struct prober *p)
   if (clock_milliseconds () >
       p->news_at + (int64_t)p->orders.interval / 1000 + OVERDUE)
     p->news.probes.armed = false;
-  if (waitpid (p->child, NULL, WNOHANG) == 0)
+  if (child_poll (p->child) == CHILD_RUNS)
     return;
   close (p->fd);
   p->child = 0;

@@ -3,6 +3,7 @@
  */
 #include "serve/health.h"
 #include "serve/serve.h"
+#include "lib/child.h"
 #include "lib/host.h"
 
 #include <errno.h>
@@ -134,7 +135,7 @@ serve_address_start (const struct serve_config *config)
   fd = open (note_of (config), O_PATH | O_CLOEXEC);
   if (fd == -1)
     return serve_complain (TL_FAILED, "cannot open %s: %m", note_of (config));
-  if (fork () == 0)
+  if (child_fork (CHILD_OUTLIVES) == 0)
     serve_keep (config, &ours, fd);
   close (fd);
   return TL_DONE;

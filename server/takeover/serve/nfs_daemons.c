@@ -1,31 +1,19 @@
 /* Starts and ends the daemons of the NFS server. */
 #include "serve/nfs.h"
+#include "lib/child.h"
 #include "lib/run.h"
 
-#include <errno.h>
 #include <glob.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 pid_t
 nfs_spawn (const char *const *argv)
 {
-  pid_t pid;
+  pid_t pid = child_spawn (argv[0], argv);
 
-  errno =
-      posix_spawnp (&pid, argv[0], NULL, NULL, (char *const *)argv, environ);
-  return errno == 0 ? pid : serve_complain (-1, "cannot run %s: %m", argv[0]);
-}
-
-bool
-nfs_succeeds (pid_t pid)
-{
-  int status;
-
-  return pid != -1 && waitpid (pid, &status, 0) == pid && status == 0;
+  return pid != -1 ? pid : serve_complain (-1, "cannot run %s: %m", argv[0]);
 }
 
 int
@@ -63,7 +51,7 @@ has_inotify (pid_t pid)
 static bool
 becomes_ready (pid_t nfsdcld)
 {
-  while (nfsdcld != -1 && waitpid (nfsdcld, NULL, WNOHANG) == 0) {
+  while (child_poll (nfsdcld) == CHILD_RUNS) {
     if (has_inotify (nfsdcld))
       return true;
     usleep (10 * 1000);
@@ -82,7 +70,8 @@ nfs_start_daemons (const struct serve_config *config, unsigned parts)
   pid_t pids[NFS_PARTS] = {0};
   int status = TL_DONE;
 
-  if (parts & PART (NFS_EXPORTS) && (pids[NFS_EXPORTS] = fork ()) == 0)
+  if (parts & PART (NFS_EXPORTS) &&
+      (pids[NFS_EXPORTS] = child_fork (CHILD_OUTLIVES)) == 0)
     _exit (nfs_exports_apply (config));
   if (parts & PART (NFS_MOUNTD))
     pids[NFS_MOUNTD] = nfs_spawn (WORDS ("rpc.mountd"));
@@ -98,11 +87,11 @@ nfs_start_daemons (const struct serve_config *config, unsigned parts)
   if (parts & PART (NFS_STATD))
     pids[NFS_STATD] = nfs_spawn (WORDS ("rpc.statd", "-L", "-P", statd_state));
   /* A missing export is reported, and must not stop the others. */
-  if (pids[NFS_EXPORTS])
-    nfs_succeeds (pids[NFS_EXPORTS]);
+  child_wait (pids[NFS_EXPORTS]);
   for (enum nfs_part d = 0; d < NFS_DAEMONS; d++)
     if (pids[d] &&
-        !(d == NFS_NFSDCLD ? becomes_ready : nfs_succeeds) (pids[d]) &&
+        (d == NFS_NFSDCLD ? !becomes_ready (pids[d])
+                          : child_wait (pids[d]) != 0) &&
         d != NFS_IDMAPD)
       status = d == NFS_MOUNTD
                    ? nfs_failed (config, nfs_daemon_name (d))

@@ -3,12 +3,12 @@
  */
 #include "serve/health.h"
 #include "serve/nfs.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Milliseconds. */
@@ -116,7 +116,7 @@ stop_clients (struct keeper *k)
 static void
 start_clients (struct keeper *k, bool notify)
 {
-  k->clients = fork ();
+  k->clients = child_fork (CHILD_OUTLIVES);
   if (k->clients == 0)
     serve_clients (k->config, notify);
   if (k->clients == -1)
@@ -175,7 +175,7 @@ reap (struct keeper *k)
   int status;
   pid_t pid;
 
-  while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
+  while ((pid = child_poll_any (&status)))
     if (pid == k->job)
       end_job (k, status == 0);
     else if (pid == k->exporter) {
@@ -292,7 +292,7 @@ start_exporter (struct keeper *k)
       (!changed && clock_milliseconds () < k->exported_at + pause))
     return;
   k->table = k->known.table;
-  k->exporter = fork ();
+  k->exporter = child_fork (CHILD_OUTLIVES);
   if (k->exporter == 0) {
     nfs_exports_repair (k->config, changed);
     _exit (TL_DONE);
@@ -322,7 +322,7 @@ nfs_keep (const struct serve_config *config, bool v3)
   if (k.untracked || k.unnotified)
     look (&k);
   publish (&k);
-  keeper = fork ();
+  keeper = child_fork (CHILD_OUTLIVES);
   if (keeper != 0)
     return keeper != -1;
   start_clients (&k, notify);

@@ -5,6 +5,7 @@
  * queue.
  */
 #include "serve/nfs.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 
@@ -15,7 +16,6 @@
 #include <stdlib.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define HOSTS SERVE_NFS_RUN "/hosts-%s"
@@ -79,7 +79,7 @@ notify_from (const struct serve_config *config,
   pid_t child;
 
   serve_announce (address); /* the answers must not go to the old machine */
-  child = fork ();
+  child = child_fork (CHILD_OUTLIVES);
   if (child > 0)
     return child;
   if (child == 0 && serve_state_mount (config) && name_address (address) &&
@@ -161,8 +161,7 @@ void
 nfs_notify_turn (struct nfs_notices *notices, const struct serve_config *config,
                  int state)
 {
-  if (notices->others.n == 0 ||
-      (notices->first > 0 && waitpid (notices->first, NULL, WNOHANG) == 0))
+  if (notices->others.n == 0 || child_poll (notices->first) == CHILD_RUNS)
     return;
   notices->first = 0;
   for (unsigned i = 0; i < notices->others.n; i++)

@@ -1,11 +1,11 @@
 /* Stops the kernel's NFS server. */
 #include "serve/nfs.h"
+#include "lib/child.h"
 #include "lib/host.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define PATIENCE 100000 /* microseconds, until the signal */
@@ -29,7 +29,7 @@ nfs_threads_may_run (void)
 static int
 write_zero (void)
 {
-  pid_t child = fork ();
+  pid_t child = child_fork (CHILD_OUTLIVES);
   int status;
 
   if (child == 0) {
@@ -37,9 +37,8 @@ write_zero (void)
     ualarm (PATIENCE, 0);
     _exit (serve_write (NFS_THREADS, "0\n") ? 0 : errno);
   }
-  if (child == -1 || waitpid (child, &status, 0) == -1)
-    return errno;
-  return WIFEXITED (status) ? WEXITSTATUS (status) : EINTR;
+  status = child_wait (child);
+  return status == CHILD_LOST ? errno : child_exit_code (status, EINTR);
 }
 
 /* If no server runs, Linux 6.12 would first start one, and wait a second for

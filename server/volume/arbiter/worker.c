@@ -4,6 +4,7 @@
  * so that the slowest disk also gets the value.
  */
 #include "arbiter.h"
+#include "lib/child.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -120,15 +121,11 @@ serve (const char *volume, const char *disk)
 static bool
 detach (int socket, int lock)
 {
-  int null;
-
   setsid ();
   socket = fcntl (socket, F_DUPFD, LOCK_FD + 1);
   lock = fcntl (lock, F_DUPFD, LOCK_FD + 1);
-  null = open ("/dev/null", O_RDWR);
-  for (int fd = 0; fd < SOCKET_FD; fd++)
-    if (dup2 (null, fd) == -1)
-      close (fd);
+  if (!child_drop_streams ())
+    close_range (0, SOCKET_FD - 1, 0);
   if (dup2 (socket, SOCKET_FD) == -1 || dup2 (lock, LOCK_FD) == -1)
     return false;
   closefrom (LOCK_FD + 1);
@@ -156,7 +153,7 @@ worker_start (const struct lock *lock, const char *volume, const char *disk)
 
   if (socketpair (AF_UNIX, SOCK_SEQPACKET, 0, ends) == -1)
     arbiter_fail ("cannot make a socket for %s: %m", disk);
-  child = fork ();
+  child = child_fork (CHILD_OUTLIVES);
   if (child == -1)
     arbiter_fail ("cannot start a process for %s: %m", disk);
   if (child == 0) {

@@ -8,6 +8,7 @@
 #include "query/control.h"
 
 #include "config/typed.h"
+#include "lib/child.h"
 #include "lib/exit.h"
 #include "lib/manager.h"
 #include "file/file.h"
@@ -187,21 +188,6 @@ adopt (struct attaching *a, int index)
 
 /* ---- The agent ---- */
 
-/* Become a process of its own, which holds nothing of its caller's. */
-static void
-become_daemon (void)
-{
-  int fd = open ("/dev/null", O_RDWR);
-
-  setsid ();
-  if (chdir ("/") == -1 || fd == -1)
-    return;
-  for (int i = 0; i <= 2; i++)
-    dup2 (fd, i);
-  if (fd > 2)
-    close (fd);
-}
-
 /* Start the agent, or be it.  The agent's own netlink sockets come later. */
 static int
 start_agent (struct attaching *a)
@@ -212,11 +198,14 @@ start_agent (struct attaching *a)
   a->agent.foreground = a->options->foreground;
   if (a->agent.foreground)
     return attach_run_agent (&a->agent);
-  pid = fork ();
+  pid = child_fork (CHILD_OUTLIVES);
   if (pid == -1)
     return command_complain (TL_FAILED, "cannot start the agent: %m");
   if (pid == 0) {
-    become_daemon ();
+    /* The agent must hold nothing of its caller's. */
+    setsid ();
+    if (chdir ("/") == 0)
+      child_drop_streams ();
     _exit (attach_run_agent (&a->agent));
   }
   /* The child has them now, the lock as well; it need not have written yet. */

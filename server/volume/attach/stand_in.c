@@ -7,12 +7,10 @@
 
 #include "blockdev/protocol.h"
 #include "blockdev/ublk_queue.h"
+#include "lib/child.h"
 
-#include <errno.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* False: the read has failed. */
@@ -62,17 +60,15 @@ serve (int fd, int connection, unsigned timeout)
 pid_t
 stand_in_start (int fd, int connection, unsigned timeout)
 {
-  pid_t parent = getpid (), child = fork ();
+  pid_t child = child_fork (SIGKILL);
   sigset_t none;
 
   if (child != 0)
     return child == -1 ? 0 : child;
-  prctl (PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
   signal (SIGTERM, SIG_DFL);
   sigemptyset (&none);
   sigprocmask (SIG_SETMASK, &none, NULL);
-  if (getppid () == parent)
-    serve (fd, connection, timeout);
+  serve (fd, connection, timeout);
   _exit (0);
 }
 
@@ -82,6 +78,5 @@ stand_in_stop (pid_t child)
   if (!child)
     return;
   kill (child, SIGTERM);
-  while (waitpid (child, NULL, 0) == -1 && errno == EINTR)
-    ;
+  child_wait (child);
 }

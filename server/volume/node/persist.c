@@ -15,15 +15,13 @@
 #include "resources/paths.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 /* How long a node that ends waits for a save. */
@@ -51,14 +49,10 @@ save (struct tl_node *node, const char *text)
 static void
 let_go (struct tl_node *node)
 {
-  int null;
-
   dup2 (node->state_lock, 3);
   node->state_lock = 3;
   close_range (4, ~0U, 0);
-  null = open ("/dev/null", O_RDWR);
-  for (int fd = 0; null != -1 && fd < 3; fd++)
-    dup2 (null, fd);
+  child_drop_streams ();
 }
 
 /* False where no process can be had, or watched.  It has a copy of locks that
@@ -68,29 +62,22 @@ static bool
 save_apart (struct tl_node *node, const char *text)
 {
   struct tl_persist *persist = &node->persist;
-  pid_t parent = getpid ();
-  int status;
 
   snprintf (persist->saved->reason, TL_REASON,
             "%s: the process that writes it was killed", node->config.state);
-  persist->child = tl_fork ();
+  persist->child = tl_fork (SIGKILL); /* with the node, unless it hangs */
   if (persist->child == 0) {
-    /* With the node, unless it hangs. */
-    prctl (PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-    if (getppid () == parent) {
-      let_go (node);
-      save (node, text);
-    }
+    let_go (node);
+    save (node, text);
     _exit (0);
   }
   if (persist->child == -1)
     return false;
-  persist->pidfd = (int)syscall (SYS_pidfd_open, persist->child, 0);
+  persist->pidfd = pidfd_open (persist->child, 0);
   if (persist->pidfd != -1)
     return true;
   kill (persist->child, SIGKILL);
-  while (tl_reap (persist->child, &status) == 0)
-    usleep (1000);
+  tl_wait (persist->child);
   return false;
 }
 
@@ -235,9 +222,8 @@ static void
 on_end (uv_poll_t *poll, int status, int events)
 {
   struct tl_node *node = poll->data;
-  int result;
 
-  if (tl_reap (node->persist.child, &result) != 0)
+  if (tl_reap (node->persist.child) != CHILD_RUNS)
     unwatch (node);
 }
 
@@ -348,7 +334,6 @@ static bool
 is_writing (struct tl_node *node, bool late)
 {
   bool ended, hangs;
-  int status;
 
   tl_lock (node);
   ended = node->loop_ended;
@@ -356,7 +341,7 @@ is_writing (struct tl_node *node, bool late)
   tl_unlock (node);
   if (!ended)
     return hangs || !late;
-  return node->persist.child > 0 && tl_reap (node->persist.child, &status) == 0;
+  return tl_reap (node->persist.child) == CHILD_RUNS;
 }
 
 /* The saved copy is for the same disk, where no signal would end the wait. */

@@ -20,7 +20,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
+#include <sys/pidfd.h>
 #include <unistd.h>
 
 #define KILL_MS 200 /* in which a process that is killed ends */
@@ -185,10 +185,9 @@ static int
 attend (struct tl_arbiter *arbiter, pid_t child, uint64_t limit,
         struct tl_said *said)
 {
-  int pidfd = (int)syscall (SYS_pidfd_open, child, 0);
+  int pidfd = pidfd_open (child, 0);
   struct pollfd end = {.fd = pidfd, .events = POLLIN};
   bool in_time = false;
-  int reaped;
 
   if (pidfd != -1)
     in_time = follow (pidfd, &said->out, &said->err, tl_now () + limit);
@@ -202,11 +201,11 @@ attend (struct tl_arbiter *arbiter, pid_t child, uint64_t limit,
   pthread_mutex_lock (&arbiter->child_lock);
   arbiter->child = 0;
   pthread_mutex_unlock (&arbiter->child_lock);
-  reaped = tl_reap (child, &said->status);
+  said->status = tl_reap (child);
   for (int i = 0; !in_time && i < KILL_MS && hangs (child); i += NAP_MS)
     poll (NULL, 0, NAP_MS);
   arbiter->left = in_time ? 0 : child;
-  arbiter->unreaped = reaped == 0;
+  arbiter->unreaped = said->status == CHILD_RUNS;
 
   if (pidfd == -1)
     return fail (arbiter, "cannot watch the arbiter");
@@ -215,7 +214,7 @@ attend (struct tl_arbiter *arbiter, pid_t child, uint64_t limit,
   if (!in_time)
     return fail (arbiter, "no answer from the arbiter in %.1f s",
                  (double)limit / 1e6);
-  if (reaped == -1)
+  if (said->status == CHILD_LOST)
     return fail (arbiter, "the status of the arbiter was lost: %s",
                  strerror (errno));
   said->out.text[said->out.filled] = said->err.text[said->err.filled] = 0;
@@ -267,9 +266,7 @@ tl_arbiter_command (struct tl_arbiter *arbiter, const char *command,
 void
 tl_arbiter_tidy (struct tl_arbiter *arbiter)
 {
-  int status;
-
-  if (arbiter->unreaped && tl_reap (arbiter->left, &status) != 0)
+  if (arbiter->unreaped && tl_reap (arbiter->left) != CHILD_RUNS)
     arbiter->unreaped = false;
 }
 

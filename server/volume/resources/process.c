@@ -20,7 +20,6 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* A node has three at most; a test may have several nodes. */
@@ -110,12 +109,12 @@ tl_environment (char *const words[], unsigned n)
 }
 
 pid_t
-tl_fork (void)
+tl_fork (int death)
 {
   pid_t child;
 
   starting++;
-  child = fork ();
+  child = child_fork (death);
   if (child > 0)
     started (child);
   starting--;
@@ -126,7 +125,6 @@ int
 tl_touch (int fd)
 {
   volatile int error = 0;
-  int status;
   pid_t child;
 
   starting++;
@@ -148,24 +146,32 @@ tl_touch (int fd)
   if (child > 0)
     started (child);
   starting--;
-  while (child > 0 && tl_reap (child, &status) == 0)
-    usleep (1000);
+  if (child > 0)
+    tl_wait (child);
   return error;
 }
 
 int
-tl_reap (pid_t child, int *status)
+tl_reap (pid_t child)
 {
-  pid_t reaped;
+  int status;
 
   pthread_mutex_lock (&lock);
-  do
-    reaped = waitpid (child, status, WNOHANG);
-  while (reaped == -1 && errno == EINTR);
-  if (reaped != 0)
+  status = child_poll (child);
+  if (status != CHILD_RUNS)
     replace (child, 0);
   pthread_mutex_unlock (&lock);
-  return reaped == 0 ? 0 : reaped == -1 ? -1 : 1;
+  return status;
+}
+
+/* It waits without the lock, which the loop needs. */
+int
+tl_wait (pid_t child)
+{
+  siginfo_t info;
+
+  TEMP_FAILURE_RETRY (waitid (P_PID, (id_t)child, &info, WEXITED | WNOWAIT));
+  return tl_reap (child);
 }
 
 static bool
@@ -197,7 +203,7 @@ tl_reap_others (void)
      */
     if (starting || is_ours (info.si_pid))
       break;
-    waitpid (info.si_pid, NULL, WNOHANG);
+    child_poll (info.si_pid);
   }
   pthread_mutex_unlock (&lock);
 }

@@ -4,7 +4,7 @@
 #ifndef TWINLOG_RESOURCES_PROCESS_H
 #define TWINLOG_RESOURCES_PROCESS_H
 
-#include <sys/types.h>
+#include "lib/child.h"
 
 /* Start the words of ARGUMENTS with the shell, as a process group of its own,
  * its output going to OUT and ERR.  0 or an errno value.
@@ -18,8 +18,8 @@ int tl_spawn (char *const arguments[], char *const environment[], int out,
  */
 char **tl_environment (char *const words[], unsigned n);
 
-/* fork(2) */
-pid_t tl_fork (void);
+/* As child_fork. */
+pid_t tl_fork (int death);
 
 /* Have the times of FD set by another process: this one may end while the disk
  * does not answer.  The memory is shared, so that no request waits for copies
@@ -27,10 +27,9 @@ pid_t tl_fork (void);
  */
 int tl_touch (int fd);
 
-/* Reap CHILD if it has ended: 1, with what waitpid says in STATUS.  0 where it
- * has not, -1 where its status is lost.  Does not wait.
- */
-int tl_reap (pid_t child, int *status);
+/* As child_poll and child_wait, for a child that one of these has started. */
+int tl_reap (pid_t child);
+int tl_wait (pid_t child);
 
 /* As process 1: reap what others have left behind. */
 void tl_reap_others (void);

@@ -6,13 +6,13 @@
 
 #include "machine/disks/aborts.h"
 #include "lib/allocate.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/run.h"
 
 #include <poll.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define SLACK 1000 /* milliseconds that the parent may outlive the limit */
@@ -90,9 +90,9 @@ keep_time (const char *const *argv)
 
   (void)argv;
   batch.parent = getpid ();
-  sender = pipe (batch.bell) == 0 ? fork () : -1;
+  sender = pipe (batch.bell) == 0 ? child_fork (CHILD_OUTLIVES) : -1;
   if (sender == 0)
-    batch_be_sender ();
+    batch_be_sender (); /* it ties itself to this process */
   if (sender < 0)
     return EXIT_FAILURE;
   close (batch.bell[1]);
@@ -105,7 +105,7 @@ keep_time (const char *const *argv)
   kill (sender, batch_last_signal ());
   for (const struct job *job = batch.jobs; job < batch.end; job++)
     all = all && job->ended && !(batch.aborts && job->needed);
-  waitpid (sender, NULL, all ? 0 : WNOHANG);
+  (all ? child_wait : child_poll) (sender);
   return EXIT_SUCCESS;
 }
 

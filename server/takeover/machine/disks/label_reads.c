@@ -9,6 +9,7 @@
 #include "lib/block.h"
 #include "machine/disks/silence.h"
 #include "lib/allocate.h"
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/run.h"
 
@@ -16,7 +17,6 @@
 #include <pthread.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define PAGE 4096
@@ -159,7 +159,7 @@ be_reader (void)
 static int
 keep_time (const char *const *argv)
 {
-  pid_t reader = pipe (batch.done) == 0 ? fork () : -1;
+  pid_t reader = pipe (batch.done) == 0 ? child_fork (CHILD_OUTLIVES) : -1;
   struct pollfd done = {batch.done[0], POLLIN, 0};
 
   (void)argv;
@@ -176,7 +176,7 @@ keep_time (const char *const *argv)
     for (unsigned i = 0; i < batch.n; i++)
       last = batch.ends[i] > last ? batch.ends[i] : last;
     if (last == 0)
-      return waitpid (reader, NULL, 0) != reader;
+      return child_wait (reader) == CHILD_LOST;
     wait = earlier (last - clock_milliseconds (), INT32_MAX);
     if (poll (&done, 1, wait > 0 ? (int)wait : 0) == 0)
       return EXIT_SUCCESS;

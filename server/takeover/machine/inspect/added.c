@@ -1,5 +1,6 @@
 /* The site's own services on the serving machine: units and serve-check=. */
 #include "machine/inspect/inspect.h"
+#include "lib/child.h"
 #include "lib/journal.h"
 #include "serve/units.h"
 
@@ -7,7 +8,6 @@
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define CHECK_LIMIT 10000 /* milliseconds */
@@ -69,18 +69,13 @@ static int
 supervise (const char *const *argv)
 {
   int lock = open (argv[0], O_RDWR | O_CREAT | O_NOFOLLOW, 0600), status;
-  pid_t shell;
 
   signal (SIGTERM, kill_group);
   prctl (PR_SET_PDEATHSIG, SIGTERM);
   flock (lock, LOCK_EX);
-  shell = fork ();
-  if (shell == 0)
-    execl ("/bin/sh", "sh", "-c", argv[1], NULL);
-  if (shell <= 0 || waitpid (shell, &status, 0) == -1)
-    return RUN_MISSING;
+  status = child_wait (child_spawn ("/bin/sh", WORDS ("sh", "-c", argv[1])));
   flock (lock, LOCK_UN);
-  return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
+  return child_shell_code (status);
 }
 
 /* The output may have a password, so only the journal gets it. */

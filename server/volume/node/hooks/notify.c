@@ -14,10 +14,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* After how long one that could not be started is tried again. */
@@ -133,10 +132,10 @@ on_closed (uv_handle_t *handle)
 static void
 judge (struct tl_node *node, int result)
 {
-  if (WIFEXITED (result) && WEXITSTATUS (result) != 0)
+  if (child_exit_code (result, 0) != 0)
     say (node, "the command of notify= exited with status %d",
          WEXITSTATUS (result));
-  else if (WIFSIGNALED (result))
+  else if (result != CHILD_LOST && WIFSIGNALED (result))
     say (node, "the command of notify= was killed by signal %d",
          WTERMSIG (result));
 }
@@ -145,9 +144,9 @@ static void
 on_end (uv_poll_t *poll, int status, int events)
 {
   struct tl_node *node = poll->data;
-  int result = 0;
+  int result = tl_reap (node->notify.child);
 
-  if (tl_reap (node->notify.child, &result) == 0)
+  if (result == CHILD_RUNS)
     return;
   judge (node, result);
   tl_notify_end (node);
@@ -173,7 +172,7 @@ wait_here (struct tl_node *node)
   int result = 0;
   bool over = false;
 
-  while (!over && tl_reap (node->notify.child, &result) == 0) {
+  while (!over && (result = tl_reap (node->notify.child)) == CHILD_RUNS) {
     poll (NULL, 0, NAP_MS);
     tl_lock (node);
     over = node->over;
@@ -217,8 +216,7 @@ run (uv_work_t *work)
 
   notify->error = environment ? start (notify, arguments, environment) : ENOMEM;
   free (environment);
-  notify->pidfd =
-      notify->error ? -1 : (int)syscall (SYS_pidfd_open, notify->child, 0);
+  notify->pidfd = notify->error ? -1 : pidfd_open (notify->child, 0);
   if (!notify->error && notify->pidfd == -1)
     wait_here (node);
 }

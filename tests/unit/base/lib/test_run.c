@@ -1,4 +1,5 @@
-/* server/base/lib/run.c */
+/* server/base/lib/run.c and child.c */
+#include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/run.h"
 #include "unit.h"
@@ -7,6 +8,7 @@
 #include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -247,6 +249,67 @@ START_TEST (each_has_its_limit)
 }
 END_TEST
 
+/* The descriptor that watches a program needs no room beyond its output's. */
+START_TEST (last_descriptors)
+{
+  int lowest = dup (STDERR_FILENO);
+  struct rlimit two = {lowest + 2, lowest + 2};
+
+  closefrom (lowest);
+  ck_assert_int_eq (setrlimit (RLIMIT_NOFILE, &two), 0);
+  expect ((struct run){.argv = WORDS ("say", "it"), .function = say_argument},
+          9, "it", "");
+}
+END_TEST
+
+START_TEST (child_statuses)
+{
+  pid_t sleeper = child_spawn ("sleep", WORDS ("sleep", "1000"));
+  int status = child_wait (child_spawn ("sh", SHELL ("exit 137")));
+
+  ck_assert_int_eq (child_exit_code (status, -1), 137);
+  ck_assert_int_eq (child_poll (sleeper), CHILD_RUNS);
+  ck_assert_int_eq (child_poll_any (&status), 0);
+  /* Neither of these may wait for the sleeper. */
+  ck_assert_int_eq (child_wait (0), CHILD_LOST);
+  status = child_wait (child_spawn ("/missing", WORDS ("missing")));
+  ck_assert (status == CHILD_LOST && errno == ENOENT);
+  ck_assert_int_eq (child_shell_code (status), RUN_MISSING);
+  kill (sleeper, SIGKILL);
+  status = child_wait (sleeper);
+  ck_assert_int_eq (child_exit_code (status, -1), -1);
+  ck_assert_int_eq (child_shell_code (status), 137);
+  ck_assert_int_eq (child_poll (sleeper), CHILD_LOST);
+}
+END_TEST
+
+START_TEST (child_at_parents_death)
+{
+  static const int deaths[] = {SIGKILL, CHILD_OUTLIVES};
+
+  prctl (PR_SET_CHILD_SUBREAPER, 1);
+  for (int i = 0; i < UNIT_COUNT (deaths); i++) {
+    pid_t parent, child;
+    int ends[2];
+
+    ck_assert_int_eq (pipe (ends), 0);
+    if ((parent = unit_fork ()) == 0) {
+      if (child_fork (deaths[i]) == 0 &&
+          write (ends[1], &(pid_t){getpid ()}, sizeof child) == -1)
+        _exit (1);
+      for (;;)
+        pause ();
+    }
+    ck_assert_int_eq (read (ends[0], &child, sizeof child), sizeof child);
+    kill (parent, SIGKILL);
+    child_wait (parent);
+    kill (child, SIGUSR1);
+    ck_assert_int_eq (WTERMSIG (child_wait (child)), deaths[i] ?: SIGUSR1);
+  }
+}
+END_TEST
+
 UNIT_MAIN ("run", results, deadline, each_has_its_limit, sequences,
            inherits_nothing, user, daemon_does_not_delay, all_at_once,
-           killed_and_reaped, left_running, patience_for_work)
+           killed_and_reaped, left_running, patience_for_work, last_descriptors,
+           child_statuses, child_at_parents_death)
