@@ -5,7 +5,6 @@
 #include "node/shared.h"
 
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* The limit leaves a third of systemd's 90 seconds for the saved copy. */
@@ -20,17 +19,15 @@ drain (const struct tl_node_config *config)
 {
   const char *arguments[] = {
       "sh", "-c", script, "sh", config->volume, config->control, NULL};
-  siginfo_t end = {0};
   pid_t child;
   int status;
 
   if (tl_spawn ((char *const *)arguments, environ, STDERR_FILENO, STDERR_FILENO,
                 &child) != 0)
     return true;
-  waitid (P_PID, (id_t)child, &end, WEXITED | WNOWAIT);
-  tl_reap (child, &status);
-  return end.si_code != CLD_KILLED ||
-         (end.si_status != SIGTERM && end.si_status != SIGHUP);
+  status = tl_wait (child);
+  return status == CHILD_LOST || !WIFSIGNALED (status) ||
+         (WTERMSIG (status) != SIGTERM && WTERMSIG (status) != SIGHUP);
 }
 
 void
