@@ -1,5 +1,6 @@
 #include "bench/scratch.h"
 #include "lib/child.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 #include "lib/say.h"
@@ -13,16 +14,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <linux/mount.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mount.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #define PREFIX "/twinlog-bench-"
@@ -287,24 +287,19 @@ scratch_prepare (struct scratch *s)
   return status ?: examine (s);
 }
 
-/* Only ZFS's programs obey canmount and mountpoint; the kernel does not.
- * glibc has no functions for these calls before 2.36.
- */
+/* Only ZFS's programs obey canmount and mountpoint; the kernel does not. */
 static int
 mount_detached (struct scratch *s)
 {
-  int context = (int)syscall (SYS_fsopen, "zfs", FSOPEN_CLOEXEC);
+  AUTO_CLOSE int context = fsopen ("zfs", FSOPEN_CLOEXEC);
 
   if (context != -1 &&
-      syscall (SYS_fsconfig, context, FSCONFIG_SET_STRING, "source", s->name,
-               0) == 0 &&
-      syscall (SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
-    s->root = (int)syscall (SYS_fsmount, context, FSMOUNT_CLOEXEC, 0);
+      fsconfig (context, FSCONFIG_SET_STRING, "source", s->name, 0) == 0 &&
+      fsconfig (context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+    s->root = fsmount (context, FSMOUNT_CLOEXEC, 0);
   if (s->root == -1)
-    command_complain (0, "cannot mount %s: %m", s->name);
-  if (context != -1)
-    close (context);
-  return s->root == -1 ? TL_FAILED : TL_DONE;
+    return command_complain (TL_FAILED, "cannot mount %s: %m", s->name);
+  return TL_DONE;
 }
 
 int

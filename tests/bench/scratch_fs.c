@@ -2,31 +2,20 @@
  */
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <linux/mount.h>
-#include <stdarg.h>
 #include <stdlib.h>
+#include <sys/mount.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define ARGUMENTS 6 /* of a system call, at most */
-
-long
-syscall (long number, ...)
+int
+fsopen (const char *type, unsigned flags)
 {
-  long (*real) (long, ...) = dlsym (RTLD_NEXT, "syscall");
-  long a[ARGUMENTS], fd;
-  va_list list;
+  typeof (fsopen) *real = dlsym (RTLD_NEXT, "fsopen");
+  int fd = real (getenv ("SCRATCH_TYPE") ?: "tmpfs", flags);
 
-  va_start (list, number);
-  for (int i = 0; i < ARGUMENTS; i++)
-    a[i] = va_arg (list, long);
-  va_end (list);
-  if (number != SYS_fsopen)
-    return real (number, a[0], a[1], a[2], a[3], a[4], a[5]);
-  fd = real (SYS_fsopen, getenv ("SCRATCH_TYPE") ?: "tmpfs", a[1]);
   if (fd != -1)
-    real (SYS_fsconfig, fd, FSCONFIG_SET_STRING, "size",
-          getenv ("SCRATCH_SIZE") ?: "24m", 0);
+    fsconfig (fd, FSCONFIG_SET_STRING, "size", getenv ("SCRATCH_SIZE") ?: "24m",
+              0);
   return fd;
 }
 

@@ -7,10 +7,6 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#ifndef PR_SET_IO_FLUSHER
-#define PR_SET_IO_FLUSHER 57
-#endif
-
 /* Under memory pressure the kernel may be waiting for this very device, and
  * the device for us: all memory is ours beforehand, what the heap has had is
  * not given back, and nobody ends us to find some.

@@ -16,10 +16,6 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#ifndef PR_SET_IO_FLUSHER
-#define PR_SET_IO_FLUSHER 57
-#endif
-
 /* How long tl_node_stop waits for the loop to run out, microseconds. */
 #define STOP_WAIT 500000
 

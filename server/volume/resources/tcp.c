@@ -11,10 +11,6 @@
 #include <sys/socket.h>
 #include <time.h>
 
-#ifndef SOL_MPTCP
-#define SOL_MPTCP 284
-#endif
-
 /* Paths of one connection that are looked at; the kernel lets 8 join. */
 #define PATHS 16
 

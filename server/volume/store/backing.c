@@ -11,6 +11,7 @@
 
 #include "core/map.h"
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,13 +19,12 @@
 #include <libgen.h>
 #include <limits.h>
 #include <linux/magic.h>
-#include <linux/mount.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -64,13 +64,6 @@ tl_backing_reserve (int fd, uint64_t offset, uint64_t length)
   return 0;
 }
 
-/* glibc has functions for these system calls only since 2.36. */
-static bool
-configure (int context, unsigned command, const char *key, const char *value)
-{
-  return syscall (SYS_fsconfig, context, command, key, value, 0) == 0;
-}
-
 /* A file without a name on a tmpfs that nobody else sees, which has large pages
  * where they are asked for: a memfd has them only where the administrator set
  * shmem_enabled.  It takes CAP_SYS_ADMIN.  -1 where it cannot be had.
@@ -78,24 +71,20 @@ configure (int context, unsigned command, const char *key, const char *value)
 static int
 open_with_large_pages (void)
 {
-  int context = (int)syscall (SYS_fsopen, "tmpfs", FSOPEN_CLOEXEC);
-  int mount = -1, fd = -1;
+  AUTO_CLOSE int context = fsopen ("tmpfs", FSOPEN_CLOEXEC);
+  AUTO_CLOSE int root = -1;
+  int fd = -1;
 
   if (context != -1 &&
-      configure (context, FSCONFIG_SET_STRING, "huge", "advise") &&
-      configure (context, FSCONFIG_SET_STRING, "size", "0") &&
-      configure (context, FSCONFIG_CMD_CREATE, NULL, NULL))
-    mount =
-        (int)syscall (SYS_fsmount, context, FSMOUNT_CLOEXEC,
-                      MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_NOSUID);
-  if (mount != -1)
-    fd = openat (mount, NAME, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+      fsconfig (context, FSCONFIG_SET_STRING, "huge", "advise", 0) == 0 &&
+      fsconfig (context, FSCONFIG_SET_STRING, "size", "0", 0) == 0 &&
+      fsconfig (context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+    root = fsmount (context, FSMOUNT_CLOEXEC,
+                    MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_NOSUID);
+  if (root != -1)
+    fd = openat (root, NAME, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (fd != -1)
-    unlinkat (mount, NAME, 0);
-  if (mount != -1)
-    close (mount);
-  if (context != -1)
-    close (context);
+    unlinkat (root, NAME, 0);
   return fd;
 }
 
@@ -197,11 +186,9 @@ find_kind (struct tl_backing *backing, char *error, size_t error_size)
       return -1;
     }
   }
-#ifdef STATX_ATTR_DAX
   if (statx (backing->fd, "", AT_EMPTY_PATH, STATX_BASIC_STATS, &stx) == 0 &&
       (stx.stx_attributes & STATX_ATTR_DAX))
     backing->locks_memory = false;
-#endif
   return 1;
 }
 

@@ -19,10 +19,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#ifndef MADV_POPULATE_WRITE
-#define MADV_POPULATE_WRITE 23 /* Linux 5.14 */
-#endif
-
 #define PIECE (UINT64_C (8) << 20) /* whole large pages */
 #define HUGE_BLOCKS ((UINT64_C (2) << 20) / TL_BLOCK)
 #define THREADS 16

@@ -53,7 +53,6 @@ receive (const char *data, size_t size, size_t count, void *opaque)
 /* libcurl sends a request again if a reused connection closes without an
  * answer.  It calls this each time.
  */
-#if CURL_AT_LEAST_VERSION(7, 80, 0)
 static int
 count_send (void *opaque, char *peer, char *local, int peer_port,
             int local_port)
@@ -61,15 +60,6 @@ count_send (void *opaque, char *peer, char *local, int peer_port,
   ((struct etcd_member *)opaque)->sends++;
   return CURL_PREREQFUNC_OK;
 }
-#else
-static int
-count_send (CURL *handle, curl_infotype type, char *data, size_t size,
-            void *opaque)
-{
-  ((struct etcd_member *)opaque)->sends += type == CURLINFO_HEADER_OUT;
-  return 0;
-}
-#endif
 
 void
 etcd_open (struct etcd_member *member, const struct etcd_config *config,
@@ -85,20 +75,12 @@ etcd_open (struct etcd_member *member, const struct etcd_config *config,
   SET (member, CURLOPT_ERRORBUFFER, member->error);
   SET (member, CURLOPT_WRITEFUNCTION, receive);
   SET (member, CURLOPT_WRITEDATA, member);
-#if CURL_AT_LEAST_VERSION(7, 80, 0)
   SET (member, CURLOPT_PREREQFUNCTION, count_send);
   SET (member, CURLOPT_PREREQDATA, member);
-#else
-  SET (member, CURLOPT_DEBUGFUNCTION, count_send);
-  SET (member, CURLOPT_DEBUGDATA, member);
-  SET (member, CURLOPT_VERBOSE, 1L);
-#endif
   SET (member, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
   SET (member, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-  SET (member, CURLOPT_PROXY, ""); /* whatever the environment says */
-#if CURL_AT_LEAST_VERSION(7, 87, 0)
+  SET (member, CURLOPT_PROXY, "");      /* whatever the environment says */
   SET (member, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a hung resolver */
-#endif
   if (config->cacert) {
     SET (member, CURLOPT_CAINFO, config->cacert);
     /* Else the system's authorities would be trusted as well. */
@@ -225,13 +207,6 @@ etcd_cancel (struct etcd_member *member)
 void
 etcd_close (struct etcd_member *member)
 {
-#if !CURL_AT_LEAST_VERSION(7, 87, 0)
-  /* Cancelling would wait for a hung resolver.  Abandon all requests. */
-  if (member->state == ETCD_WAITING) {
-    multi = NULL;
-    return;
-  }
-#endif
   etcd_cancel (member);
   curl_easy_cleanup (member->handle);
   curl_slist_free_all (member->headers);
