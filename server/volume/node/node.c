@@ -5,6 +5,7 @@
 #include "resources/paths.h"
 #include "node/resize.h"
 #include "resources/listener.h"
+#include "lib/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -284,16 +285,11 @@ ask_for_privileges (struct tl_node *node)
 static int
 start_thread (struct tl_node *node, char *error, size_t error_size)
 {
-  sigset_t all, before;
-  int r;
+  int r =
+      node->config.spool || node->saved.lingers ? tl_follow_start (node) : 0;
 
-  /* Signals are nbdkit's affair; libuv's pool inherits this too. */
-  sigfillset (&all);
-  pthread_sigmask (SIG_SETMASK, &all, &before);
-  r = node->config.spool || node->saved.lingers ? tl_follow_start (node) : 0;
   if (r == 0)
-    r = pthread_create (&node->thread, NULL, tl_loop_main, node);
-  pthread_sigmask (SIG_SETMASK, &before, NULL);
+    r = tl_thread_start (&node->thread, tl_loop_main, node);
   if (r != 0) {
     snprintf (error, error_size, "cannot start a thread: %s", strerror (r));
     return -1;

@@ -7,12 +7,12 @@
  */
 #include "internal.h"
 #include "limit.h"
+#include "lib/thread.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -151,7 +151,6 @@ run_threads (struct filling *filling, struct tl_claims *claims)
   unsigned count = count_threads (filling->store), started = 0;
   pthread_t threads[THREADS];
   pthread_condattr_t attributes;
-  sigset_t all, before;
 
   pthread_mutex_init (&filling->lock, NULL);
   pthread_condattr_init (&attributes);
@@ -159,12 +158,9 @@ run_threads (struct filling *filling, struct tl_claims *claims)
   pthread_cond_init (&filling->ended, &attributes);
   pthread_condattr_destroy (&attributes);
   filling->running = count;
-  sigfillset (&all);
-  pthread_sigmask (SIG_SETMASK, &all, &before);
   while (started < count &&
-         pthread_create (&threads[started], NULL, work, filling) == 0)
+         tl_thread_start (&threads[started], work, filling) == 0)
     started++;
-  pthread_sigmask (SIG_SETMASK, &before, NULL);
   if (started < count) {
     pthread_mutex_lock (&filling->lock);
     filling->running -= count - started;
