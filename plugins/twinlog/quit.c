@@ -1,5 +1,6 @@
 #include "quit.h"
 
+#include "lib/thread.h"
 #include "node/node.h"
 
 #define NBDKIT_API_VERSION 2
@@ -102,14 +103,10 @@ take_signals (void)
 {
   static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT};
   struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
-  sigset_t all, before;
   int error;
 
   sem_init (&signalled, 0, 0);
-  sigfillset (&all);
-  pthread_sigmask (SIG_SETMASK, &all, &before);
-  error = pthread_create (&signal_thread, NULL, await_signal, NULL);
-  pthread_sigmask (SIG_SETMASK, &before, NULL);
+  error = tl_thread_start (&signal_thread, await_signal, NULL);
   for (size_t i = 0; !error && i < countof (numbers); i++)
     sigaction (numbers[i], &action, NULL);
   return error;

@@ -1,5 +1,6 @@
 #include "node/shared.h"
 #include "file/file.h"
+#include "lib/thread.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -134,7 +135,7 @@ tl_checkpoint_start (struct tl_node *node)
   if (c->started)
     return 0;
   c->running = true;
-  r = pthread_create (&c->thread, NULL, run, node);
+  r = tl_thread_start (&c->thread, run, node);
   c->started = r == 0;
   if (r)
     c->running = false;

@@ -1,5 +1,6 @@
 #include "node/shared.h"
 #include "spool/spool.h"
+#include "lib/thread.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -303,7 +304,7 @@ start (struct tl_node *node)
   if (r != 0)
     return r;
   f->left = source (node) ? tl_spool_bytes (source (node)) : 0;
-  r = pthread_create (&f->thread, NULL, follow, node);
+  r = tl_thread_start (&f->thread, follow, node);
   f->running = r == 0;
   f->reading = f->running && f->restores;
   if (r == 0)
