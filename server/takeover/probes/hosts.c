@@ -1,12 +1,9 @@
 /* Addresses of both families in one form, and the kernel's neighbour table. */
 #include "probes/probes.h"
+#include "lib/cleanup.h"
 
-#include <linux/rtnetlink.h>
-#include <netlink/attr.h>
-#include <netlink/msg.h>
-#include <netlink/netlink.h>
+#include <netlink/route/neighbour.h>
 #include <string.h>
-#include <xxhash.h>
 
 #define V4 12 /* the place of an IPv4 address in its mapped form */
 
@@ -61,116 +58,106 @@ probe_address (const struct in6_addr *host, struct sockaddr_storage *address)
 
 /* ---- Neighbours ---- */
 
-struct search {
-  unsigned index;
-  const struct in6_addr *peer;
-  uint64_t peer_hardware; /* a hash */
-  struct in6_addr *hosts;
-  unsigned n, most;
-};
-
-static uint64_t
-hash_of (const struct nlattr *link)
+/* The first if ENTRY is NULL. */
+static struct rtnl_neigh *
+next_entry (struct nl_cache *table, struct rtnl_neigh *entry)
 {
-  return XXH64 (nla_data (link), (size_t)nla_len (link), 0);
+  if (entry)
+    return (void *)nl_cache_get_next (OBJ_CAST (entry));
+  return table ? (void *)nl_cache_get_first (table) : NULL;
 }
 
-static int
-take_neighbour (struct nl_msg *message, void *opaque)
+static void
+free_table (struct nl_cache **table)
 {
-  struct search *search = opaque;
-  struct nlmsghdr *header = nlmsg_hdr (message);
-  const struct ndmsg *entry = nlmsg_data (header);
-  struct nlattr *address = nlmsg_find_attr (header, sizeof *entry, NDA_DST);
-  struct nlattr *link = nlmsg_find_attr (header, sizeof *entry, NDA_LLADDR);
-  struct in6_addr host;
-  uint64_t hardware;
+  nl_cache_free (*table);
+}
+
+/* AF_UNSPEC: the neighbours; AF_BRIDGE: the bridges' entries.  NULL on failure.
+ */
+static struct nl_cache *
+read_table (int family)
+{
+  struct nl_sock *kernel = nl_socket_alloc ();
+  struct nl_cache *table = NULL;
+
+  if (kernel && nl_connect (kernel, NETLINK_ROUTE) >= 0 &&
+      rtnl_neigh_alloc_cache (NULL, &table) >= 0) {
+    nl_cache_set_arg1 (table, family);
+    if (nl_cache_refill (kernel, table) < 0) {
+      nl_cache_free (table);
+      table = NULL;
+    }
+  }
+  nl_socket_free (kernel);
+  return table;
+}
+
+/* Is ENTRY a single HOST on that interface, with a known hardware address? */
+static bool
+is_neighbour (struct rtnl_neigh *entry, unsigned index, struct in6_addr *host)
+{
+  struct nl_addr *address = rtnl_neigh_get_dst (entry);
 
   /* Broadcast and multicast addresses have NUD_NOARP. */
-  if (!address || !link || entry->ndm_ifindex != (int)search->index ||
-      entry->ndm_state & NUD_NOARP)
-    return NL_OK;
-  host = probe_host (entry->ndm_family, nla_data (address));
-  hardware = hash_of (link);
-  if (IN6_ARE_ADDR_EQUAL (&host, search->peer))
-    search->peer_hardware = hardware;
-  else if (hardware != search->peer_hardware && search->n < search->most)
-    search->hosts[search->n++] = host;
-  return NL_OK;
+  if (!address || !rtnl_neigh_get_lladdr (entry) ||
+      rtnl_neigh_get_ifindex (entry) != (int)index ||
+      rtnl_neigh_get_state (entry) & NUD_NOARP)
+    return false;
+  *host = probe_host (rtnl_neigh_get_family (entry),
+                      nl_addr_get_binary_addr (address));
+  return true;
 }
 
-static bool
-read_table (uint8_t family, nl_recvmsg_msg_cb_t take, void *opaque)
+/* The hardware address of WANTED, which TABLE owns; NULL: it is no neighbour.
+ */
+static struct nl_addr *
+hardware_of (struct nl_cache *table, unsigned index,
+             const struct in6_addr *wanted)
 {
-  struct ndmsg all = {.ndm_family = family};
-  struct nl_sock *kernel = nl_socket_alloc ();
-  bool done = kernel && nl_connect (kernel, NETLINK_ROUTE) >= 0 &&
-              nl_socket_modify_cb (kernel, NL_CB_VALID, NL_CB_CUSTOM, take,
-                                   opaque) >= 0 &&
-              nl_send_simple (kernel, RTM_GETNEIGH, NLM_F_DUMP, &all,
-                              sizeof all) >= 0 &&
-              nl_recvmsgs_default (kernel) >= 0;
+  struct in6_addr host;
 
-  nl_socket_free (kernel);
-  return done;
-}
-
-/* A hash of the hardware address of HOST; 0: it is no neighbour. */
-static uint64_t
-hardware_of (unsigned index, const struct in6_addr *host)
-{
-  struct search search = {.index = index, .peer = host};
-
-  read_table (AF_UNSPEC, take_neighbour, &search);
-  return search.peer_hardware;
+  for (struct rtnl_neigh *entry = NULL; (entry = next_entry (table, entry));)
+    if (is_neighbour (entry, index, &host) &&
+        IN6_ARE_ADDR_EQUAL (&host, wanted))
+      return rtnl_neigh_get_lladdr (entry);
+  return NULL;
 }
 
 unsigned
 probe_neighbours (unsigned index, const struct in6_addr *peer,
                   struct in6_addr *hosts, unsigned most)
 {
-  struct search search = {.index = index,
-                          .peer = peer,
-                          .peer_hardware = hardware_of (index, peer),
-                          .hosts = hosts,
-                          .most = most};
+  AUTO (free_table) struct nl_cache *table = read_table (AF_UNSPEC);
+  struct nl_addr *peers = hardware_of (table, index, peer);
+  struct in6_addr host;
+  unsigned n = 0;
 
-  read_table (AF_UNSPEC, take_neighbour, &search);
-  return search.n;
+  for (struct rtnl_neigh *entry = NULL; (entry = next_entry (table, entry));)
+    if (n < most && is_neighbour (entry, index, &host) &&
+        nl_addr_cmp (rtnl_neigh_get_lladdr (entry), peers) != 0)
+      hosts[n++] = host;
+  return n;
 }
 
-/* ---- Guests ---- */
-
-/* Where this machine's bridges have learnt a hardware address. */
-struct learnt {
-  uint64_t hardware;
-  bool anywhere, on_card;
-};
-
-static int
-take_bridge_entry (struct nl_msg *message, void *opaque)
-{
-  struct learnt *learnt = opaque;
-  struct nlmsghdr *header = nlmsg_hdr (message);
-  const struct ndmsg *entry = nlmsg_data (header);
-  struct nlattr *link = nlmsg_find_attr (header, sizeof *entry, NDA_LLADDR);
-  char port[IF_NAMESIZE];
-
-  if (link && hash_of (link) == learnt->hardware &&
-      nlmsg_find_attr (header, sizeof *entry, NDA_MASTER)) {
-    learnt->anywhere = true;
-    learnt->on_card |= if_indextoname ((unsigned)entry->ndm_ifindex, port) &&
-                       probe_has_card (port);
-  }
-  return NL_OK;
-}
-
+/* A guest is a host that this machine's bridges have learnt, but on no card. */
 bool
 probe_is_outside (unsigned index, const struct in6_addr *host)
 {
-  struct learnt learnt = {.hardware = hardware_of (index, host)};
+  AUTO (free_table) struct nl_cache *table = read_table (AF_UNSPEC);
+  struct nl_addr *hardware = hardware_of (table, index, host);
+  AUTO (free_table)
+  struct nl_cache *bridges = hardware ? read_table (AF_BRIDGE) : NULL;
+  bool learnt = false;
+  char port[IF_NAMESIZE];
 
-  return learnt.hardware != 0 &&
-         read_table (AF_BRIDGE, take_bridge_entry, &learnt) &&
-         (learnt.on_card || !learnt.anywhere);
+  for (struct rtnl_neigh *entry = NULL; (entry = next_entry (bridges, entry));)
+    if (rtnl_neigh_get_master (entry) > 0 &&
+        nl_addr_cmp (rtnl_neigh_get_lladdr (entry), hardware) == 0) {
+      learnt = true;
+      if (if_indextoname ((unsigned)rtnl_neigh_get_ifindex (entry), port) &&
+          probe_has_card (port))
+        return true;
+    }
+  return bridges && !learnt;
 }

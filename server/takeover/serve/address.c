@@ -4,14 +4,12 @@
 #include "serve/health.h"
 #include "serve/serve.h"
 #include "lib/child.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/rtnetlink.h>
-#include <netlink/attr.h>
-#include <netlink/msg.h>
-#include <netlink/netlink.h>
+#include <netlink/route/addr.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,48 +20,40 @@ note_of (const struct serve_config *config)
   return host_path (SERVE_ADDRESS_NOTE, config->volume);
 }
 
-/* It outlasts the note, because a note alone means an earlier release. */
 static const char *
 list_of (const struct serve_config *config)
 {
   return host_path (SERVE_ADDRESS_LIST, config->volume);
 }
 
-static int
-describe (struct nl_msg *message, const struct serve_address *address)
-{
-  /* Deprecated, so that this machine's own connections do not use it. */
-  const struct ifa_cacheinfo life = {.ifa_prefered = 0, .ifa_valid = ~0U};
-  bool v6 = address->ip.any.sa_family == AF_INET6;
-  struct ifaddrmsg head = {.ifa_family = address->ip.any.sa_family,
-                           .ifa_prefixlen = address->prefix,
-                           .ifa_flags = v6 ? IFA_F_NODAD : 0,
-                           .ifa_index = if_nametoindex (address->interface)};
-  int r = nlmsg_append (message, &head, sizeof head, NLMSG_ALIGNTO);
-
-  if (r < 0)
-    return r;
-  if (!v6)
-    return nla_put (message, IFA_LOCAL, 4, &address->ip.v4.sin_addr);
-  r = nla_put (message, IFA_LOCAL, 16, &address->ip.v6.sin6_addr);
-  return r < 0 ? r : nla_put (message, IFA_CACHEINFO, sizeof life, &life);
-}
-
 /* 0, or an error of libnl. */
 static int
-change (const struct serve_address *address, int type, int flags)
+change (const struct serve_address *address, unsigned prefix,
+        typeof (rtnl_addr_add) *request, int flags)
 {
-  struct nl_msg *message = nlmsg_alloc_simple (type, flags);
+  bool v6 = address->ip.any.sa_family == AF_INET6;
+  struct nl_addr *local =
+      v6 ? nl_addr_build (AF_INET6, &address->ip.v6.sin6_addr, 16)
+         : nl_addr_build (AF_INET, &address->ip.v4.sin_addr, 4);
+  struct rtnl_addr *entry = rtnl_addr_alloc ();
   struct nl_sock *kernel = nl_socket_alloc ();
-  int r = message && kernel ? describe (message, address) : -NLE_NOMEM;
+  int r = local && entry && kernel ? nl_connect (kernel, NETLINK_ROUTE)
+                                   : -NLE_NOMEM;
 
-  if (r >= 0)
-    r = nl_connect (kernel, NETLINK_ROUTE);
-  if (r >= 0)
-    r = nl_send_auto (kernel, message);
-  if (r >= 0)
-    r = nl_wait_for_ack (kernel);
-  nlmsg_free (message);
+  if (r >= 0) {
+    rtnl_addr_set_local (entry, local);
+    rtnl_addr_set_prefixlen (entry, (int)prefix);
+    rtnl_addr_set_ifindex (entry, (int)if_nametoindex (address->interface));
+    if (v6) {
+      rtnl_addr_set_flags (entry, IFA_F_NODAD);
+      /* Deprecated, so that this machine's own connections do not use it. */
+      rtnl_addr_set_preferred_lifetime (entry, 0);
+      rtnl_addr_set_valid_lifetime (entry, UINT32_MAX);
+    }
+    r = request (kernel, entry, flags);
+  }
+  nl_addr_put (local);
+  rtnl_addr_put (entry);
   nl_socket_free (kernel);
   return r;
 }
@@ -71,7 +61,7 @@ change (const struct serve_address *address, int type, int flags)
 int
 serve_address_add (const struct serve_address *address)
 {
-  return change (address, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
+  return change (address, address->prefix, rtnl_addr_add, NLM_F_REPLACE);
 }
 
 /* The stop must not remove an address that this machine needs. */
@@ -110,7 +100,8 @@ serve_address_start (const struct serve_config *config)
 {
   struct serve_addresses ours;
   bool any = false;
-  int r, fd;
+  AUTO_CLOSE int fd = -1;
+  int r;
 
   if (config->addresses.n == 0)
     return TL_DONE;
@@ -137,7 +128,6 @@ serve_address_start (const struct serve_config *config)
     return serve_complain (TL_FAILED, "cannot open %s: %m", note_of (config));
   if (child_fork (CHILD_OUTLIVES) == 0)
     serve_keep (config, &ours, fd);
-  close (fd);
   return TL_DONE;
 }
 
@@ -155,7 +145,11 @@ serve_address_remove (const struct serve_address *address)
             address->interface);
   changed = host_line (path, before, sizeof before) &&
             strcmp (before, "0") == 0 && serve_write (path, "1");
-  r = change (address, RTM_DELADDR, 0);
+  r = change (address, address->prefix, rtnl_addr_delete, 0);
+  /* The peer is about to add it, so it must go even with another prefix. */
+  if (address->ip.any.sa_family == AF_INET)
+    for (unsigned prefix = 0; r == -NLE_NOADDR && prefix <= 32; prefix++)
+      r = change (address, prefix, rtnl_addr_delete, 0);
   if (changed)
     serve_write (path, "0");
   return r;
