@@ -1,8 +1,8 @@
 #include "attach/device.h"
 #include "attach/ublk.h"
+#include "blockdev/sysfs.h"
 #include "blockdev/timeouts.h"
 #include "lib/cleanup.h"
-#include "lib/host.h"
 
 #include "core/view.h"
 
@@ -16,7 +16,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BLOCK_DIRECTORY "/sys/block"
 #define INDEX_MOST 1048575
 
 int
@@ -56,11 +55,7 @@ device_word (int index)
 bool
 device_get (int index, const char *file, char *text, size_t size)
 {
-  char path[PATH_MAX];
-
-  snprintf (path, sizeof path, BLOCK_DIRECTORY "/%s/%s",
-            device_word (index).text, file);
-  return host_line (path, text, size);
+  return tl_sysfs_line (device_word (index).text, file, text, size);
 }
 
 bool
@@ -69,7 +64,7 @@ device_set (int index, const char *file, const char *text)
   char path[PATH_MAX];
   AUTO_CLOSE int fd = -1;
 
-  snprintf (path, sizeof path, BLOCK_DIRECTORY "/%s/%s",
+  snprintf (path, sizeof path, TL_SYSFS_DISKS "/%s/%s",
             device_word (index).text, file);
   fd = open (path, O_WRONLY | O_CLOEXEC);
   return fd != -1 && write (fd, text, strlen (text)) == (ssize_t)strlen (text);
@@ -154,7 +149,7 @@ consider (int index, void *opaque)
 int
 device_find (const char *volume)
 {
-  AUTO_CLOSEDIR DIR *directory = opendir (BLOCK_DIRECTORY);
+  AUTO_CLOSEDIR DIR *directory = opendir (TL_SYSFS_DISKS);
   struct search search = {volume, DEVICE_NONE};
   const struct dirent *entry;
 

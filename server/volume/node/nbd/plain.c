@@ -1,6 +1,6 @@
 #include "node/shared.h"
+#include "blockdev/sysfs.h"
 #include "blockdev/timeouts.h"
-#include "lib/host.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -14,47 +14,35 @@
  */
 #define WEEKS 2000000U
 
-static bool
-has_attribute (int index, const char *name)
-{
-  char path[64];
-
-  snprintf (path, sizeof path, "/sys/block/nbd%d/%s", index, name);
-  return access (path, F_OK) == 0;
-}
-
-/* 0 if there is none. */
-static uint64_t
-attribute (int index, const char *name)
-{
-  char path[64], text[32];
-
-  snprintf (path, sizeof path, "/sys/block/nbd%d/%s", index, name);
-  return host_line (path, text, sizeof text) ? strtoull (text, NULL, 10) : 0;
-}
-
-/* What the device was named when it was connected; it may be empty. */
-struct backend {
+/* TEXT is empty unless the attribute EXISTS. */
+struct attribute {
+  bool exists;
   char text[256];
 };
 
-static struct backend
-backend_of (int index)
+static struct attribute
+attribute (int index, const char *name)
 {
-  struct backend backend;
-  char path[64];
+  struct attribute a;
+  char disk[16];
 
-  snprintf (path, sizeof path, "/sys/block/nbd%d/backend", index);
-  host_line (path, backend.text, sizeof backend.text);
-  return backend;
+  snprintf (disk, sizeof disk, "nbd%d", index);
+  a.exists = tl_sysfs_line (disk, name, a.text, sizeof a.text);
+  return a;
+}
+
+static uint64_t
+number_of (int index, const char *name)
+{
+  return strtoull (attribute (index, name).text, NULL, 10);
 }
 
 /* A device of `twinlog attach`, whose agent sets the timeouts. */
 static bool
 has_agent (int index)
 {
-  return strncmp (backend_of (index).text, TL_NBD_MARK, strlen (TL_NBD_MARK)) ==
-         0;
+  return strncmp (attribute (index, "backend").text, TL_NBD_MARK,
+                  strlen (TL_NBD_MARK)) == 0;
 }
 
 /* The next device of the volume's size in DEVICES, which may be NULL; or -1. */
@@ -66,7 +54,7 @@ next_device (const struct tl_node *node, DIR *devices)
         entry->d_name + strcspn (entry->d_name, "0123456789"), NULL, 10);
 
     if (strncmp (entry->d_name, "nbd", strlen ("nbd")) == 0 &&
-        attribute (index, "size") == node->config.size / 512)
+        number_of (index, "size") == node->config.size / 512)
       return index;
   }
   if (devices)
@@ -84,16 +72,16 @@ bit (int index)
 static bool
 is_configured_by (int index, const struct tl_plain *client)
 {
-  return client->pid > 0 && attribute (index, "pid") == (uint64_t)client->pid;
+  return client->pid > 0 && number_of (index, "pid") == (uint64_t)client->pid;
 }
 
 void
 tl_plain_begin (struct tl_node *node, struct tl_plain *client)
 {
-  DIR *devices = opendir ("/sys/block");
+  DIR *devices = opendir (TL_SYSFS_DISKS);
 
   for (int index; (index = next_device (node, devices)) != -1;)
-    if (has_attribute (index, "pid"))
+    if (attribute (index, "pid").exists)
       client->before |= bit (index);
   tl_lock (node);
   LIST_INSERT_HEAD (&node->plain.clients, client, link);
@@ -107,14 +95,14 @@ tl_plain_begin (struct tl_node *node, struct tl_plain *client)
 int
 tl_plain_find (const struct tl_node *node, const struct tl_plain *client)
 {
-  DIR *devices = opendir ("/sys/block");
+  DIR *devices = opendir (TL_SYSFS_DISKS);
   int own = -1, fresh = -1;
 
   for (int index; (index = next_device (node, devices)) != -1;)
     if (is_configured_by (index, client))
       own = index;
-    else if (!(client->before & bit (index)) && has_attribute (index, "pid") &&
-             !has_agent (index))
+    else if (!(client->before & bit (index)) &&
+             attribute (index, "pid").exists && !has_agent (index))
       fresh = index;
   if (own == -1)
     return fresh;
@@ -124,7 +112,7 @@ tl_plain_find (const struct tl_node *node, const struct tl_plain *client)
 void
 tl_plain_hold (struct tl_node *node, struct tl_plain *client, int index)
 {
-  struct backend backend = backend_of (index);
+  struct attribute backend = attribute (index, "backend");
   const char *failure = NULL;
   bool waits, several, own;
 
