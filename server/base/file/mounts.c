@@ -1,99 +1,79 @@
 #include "mounts.h"
 
+#include <libmount.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 
-/* Undo the octal escapes, in place. */
-static void
-unescape (char *text)
-{
-  char *to = text;
-
-  for (; *text != '\0'; text++) {
-    if (text[0] == '\\' && text[1] >= '0' && text[1] <= '3' && text[2] >= '0' &&
-        text[2] <= '7' && text[3] >= '0' && text[3] <= '7') {
-      *to++ =
-          (char)((text[1] - '0') * 64 + (text[2] - '0') * 8 + text[3] - '0');
-      text += 3;
-    } else
-      *to++ = *text;
-  }
-  *to = '\0';
-}
-
-/* NULL after the last one.  The source of a mount may be empty. */
-static const char *
-next_field (char **rest)
-{
-  char *field = strsep (rest, " ");
-
-  if (field)
-    unescape (field);
-  return field;
-}
-
-dev_t
-tl_mounts_device (const char *text, int base)
-{
-  char *end;
-  unsigned high = (unsigned)strtoul (text, &end, base);
-
-  return *end == ':' ? makedev (high, (unsigned)strtoul (end + 1, NULL, base))
-                     : 0;
-}
-
+/* Copy the table at PATH in the form that libmount needs. */
 static bool
-parse (struct tl_mount_table *table)
+copy_table (const char *path, FILE *to)
 {
-  char *rest = table->line;
+  FILE *from = fopen (path, "re");
+  char *line = NULL;
+  size_t size;
+  bool whole;
 
-  rest[strcspn (rest, "\n")] = '\0';
-  if (table->format == TL_PROC_MOUNTINFO) {
-    const char *field;
+  if (!from)
+    return false;
+  while (getline (&line, &size, from) != -1) {
+    char *root = strstr (line, " /dev/root ");
 
-    table->id = (unsigned)strtoul (next_field (&rest) ?: "", NULL, 10);
-    table->parent = (unsigned)strtoul (next_field (&rest) ?: "", NULL, 10);
-    table->device = tl_mounts_device (next_field (&rest) ?: "", 10);
-    table->root = next_field (&rest);
-    table->point = next_field (&rest);
-    while ((field = next_field (&rest)) && strcmp (field, "-") != 0)
-      ;
-    table->type = next_field (&rest);
-    table->source = next_field (&rest);
-  } else {
-    table->source = next_field (&rest);
-    table->point = next_field (&rest);
-    table->type = next_field (&rest);
+    /* To resolve this source, libmount may read every disk, even a dead one. */
+    if (root)
+      root[strlen (" /dev")] = ':';
+    /* It would take the mount point of an empty source for the source. */
+    fprintf (to, "%s%s", line[0] == ' ' ? "none" : "", line);
   }
-  table->options = strsep (&rest, " "); /* an escaped comma separates nothing */
-  return table->options != NULL;
+  whole = feof (from) && !ferror (to);
+  fclose (from);
+  free (line);
+  return whole;
 }
 
 struct tl_mount_table
-tl_mounts_open (const char *path, enum tl_mounts_format format)
+tl_mounts_open (const char *path)
 {
-  return (struct tl_mount_table){.format = format, .file = fopen (path, "re")};
+  struct tl_mount_table table = {.all = mnt_new_table (),
+                                 .place = mnt_new_iter (MNT_ITER_FORWARD)};
+  char *text = NULL;
+  size_t length;
+  FILE *copy = open_memstream (&text, &length);
+  bool copied = copy && copy_table (path, copy);
+
+  if (copy && fclose (copy) == 0 && copied && table.all && table.place &&
+      (copy = fmemopen (text, length, "r"))) {
+    /* libmount would canonicalize a name. */
+    table.read = mnt_table_parse_stream (table.all, copy, "") == 0;
+    fclose (copy);
+  }
+  free (text);
+  return table;
 }
 
 bool
 tl_mounts_next (struct tl_mount_table *table)
 {
-  while (table->file && getline (&table->line, &table->size, table->file) != -1)
-    if (parse (table))
-      return true;
-  return false;
+  struct libmnt_fs *fs;
+
+  if (!table->read || mnt_table_next_fs (table->all, table->place, &fs) != 0)
+    return false;
+  table->source = mnt_fs_get_source (fs) ?: "";
+  table->point = mnt_fs_get_target (fs);
+  table->type = mnt_fs_get_fstype (fs);
+  table->options = mnt_fs_get_options (fs) ?: "";
+  table->root = mnt_fs_get_root (fs);
+  table->id = (unsigned)mnt_fs_get_id (fs);
+  table->parent = (unsigned)mnt_fs_get_parent_id (fs);
+  table->device = mnt_fs_get_devno (fs);
+  return true;
 }
 
 bool
 tl_mounts_close (struct tl_mount_table *table)
 {
-  bool read = table->file && !ferror (table->file);
-
-  if (table->file)
-    fclose (table->file);
-  free (table->line);
-  return read;
+  mnt_free_iter (table->place);
+  mnt_unref_table (table->all);
+  return table->read;
 }
 
 bool

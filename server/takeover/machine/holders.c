@@ -5,11 +5,13 @@
 #include "machine/here.h"
 #include "file/mounts.h"
 #include "serve/units.h"
+#include "lib/cleanup.h"
 
 #include <fts.h>
 #include <glob.h>
 #include <stdarg.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 
 /* Milliseconds. */
 #define LASTS 3000 /* a holder must be there at each look in this time */
@@ -80,7 +82,7 @@ static struct mounts
 read_mounts (const struct search *s, const char *pid)
 {
   struct tl_mount_table t =
-      tl_mounts_open (host_path ("/proc/%s/mountinfo", pid), TL_PROC_MOUNTINFO);
+      tl_mounts_open (host_path ("/proc/%s/mountinfo", pid));
   struct mounts all = {0};
 
   while (tl_mounts_next (&t))
@@ -208,19 +210,16 @@ has_open (const struct search *s, struct mounts view, const char *pid,
 static bool
 has_mapped (struct mounts view, const char *pid, char path[PATH_MAX])
 {
-  FILE *maps = fopen (host_path ("/proc/%s/maps", pid), "re");
-  char line[PATH_MAX], device[16];
+  AUTO_FCLOSE FILE *maps = fopen (host_path ("/proc/%s/maps", pid), "re");
+  char line[PATH_MAX];
+  unsigned high, low;
   bool has = false;
 
   while (maps && !has && fgets (line, sizeof line, maps))
-    if (sscanf (line, "%*s %*s %*s %15s %*s %255[^\n]", device, path) == 2) {
-      dev_t number = tl_mounts_device (device, 16);
-
+    if (sscanf (line, "%*s %*s %*s %x:%x %*s %255[^\n]", &high, &low, path) ==
+        3)
       for (unsigned i = 0; i < view.n; i++)
-        has |= view.at[i].ours && view.at[i].device == number;
-    }
-  if (maps)
-    fclose (maps);
+        has |= view.at[i].ours && view.at[i].device == makedev (high, low);
   return has;
 }
 

@@ -201,7 +201,7 @@ tl_limit_cgroups (const char *proc, const struct tl_demand *demand, char *error,
   int r = 0;
 
   snprintf (path, sizeof path, "%s/self/mountinfo", proc);
-  mounts = tl_mounts_open (path, TL_PROC_MOUNTINFO);
+  mounts = tl_mounts_open (path);
   while (r == 0 && tl_mounts_next (&mounts))
     r = check_mount (proc, &mounts, demand, error, error_size);
   tl_mounts_close (&mounts);

@@ -216,18 +216,19 @@ END_TEST
 START_TEST (mount_table)
 {
   static const char *const texts[] = {
-      [TL_PROC_MOUNTS] = "tank/a\\040b /a\\134b zfs xattr,ro 0 0\n"
-                         "too short\n"
-                         " /c tmpfs rootcontext=x\\054ro,errors=ro 0 0\n",
-      [TL_PROC_MOUNTINFO] =
-          "2 1 0:2 / /a\\134b rw shared:1 - zfs tank/a\\040b xattr,ro\n"
-          "3 1 0:3 / /short rw - zfs\n"
-          "4 1 0:4 /d /c rw - tmpfs  rootcontext=x\\054ro,errors=ro\n"};
+      "tank/a\\040b /a\\134b zfs xattr,ro 0 0\n"
+      "too short\n"
+      " /c tmpfs errors=ro 0 0\n"
+      "/dev/vda / ext4 rw 0 0\n",
+      "2 1 0:2 / /a\\134b rw shared:1 - zfs tank/a\\040b xattr,ro\n"
+      "3 1 0:3 / /short rw - zfs\n"
+      "4 1 0:4 /d /c rw - tmpfs  errors=ro\n"
+      "5 1 0:5 / / rw - ext4 /dev/root rw\n"};
   struct tl_mount_table table;
 
   for (int format = 0; format < UNIT_COUNT (texts); format++) {
     unit_file ("mounts", texts[format]);
-    table = tl_mounts_open (unit_path ("mounts"), format);
+    table = tl_mounts_open (unit_path ("mounts"));
     ck_assert (tl_mounts_next (&table));
     ck_assert_str_eq (table.source, "tank/a b");
     ck_assert_str_eq (table.point, "/a\\b");
@@ -235,13 +236,16 @@ START_TEST (mount_table)
     ck_assert (tl_mounts_next (&table));
     ck_assert_str_eq (table.point, "/c");
     ck_assert_str_eq (table.type, "tmpfs");
-    ck_assert_pstr_eq (table.root, format == TL_PROC_MOUNTS ? NULL : "/d");
+    ck_assert_pstr_eq (table.root, format == 0 ? NULL : "/d");
     ck_assert (!tl_mounts_has_option (table.options, "ro"));
+    ck_assert (tl_mounts_next (&table));
+    /* libmount must not have searched for the root's device. */
+    ck_assert_str_eq (table.source, format == 0 ? "/dev/vda" : "/dev:root");
     ck_assert (!tl_mounts_next (&table) && tl_mounts_close (&table));
   }
-  table = tl_mounts_open (unit_path ("missing"), TL_PROC_MOUNTS);
+  table = tl_mounts_open (unit_path ("missing"));
   ck_assert (!tl_mounts_next (&table) && !tl_mounts_close (&table));
-  table = tl_mounts_open (unit_scratch, TL_PROC_MOUNTS);
+  table = tl_mounts_open (unit_scratch);
   ck_assert (!tl_mounts_next (&table) && !tl_mounts_close (&table));
 }
 END_TEST
