@@ -31,8 +31,7 @@ machine_mounts_changed (void)
 static json_t *
 read_table (void)
 {
-  struct tl_mount_table mounts =
-      tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  struct tl_mount_table mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE));
   json_t *table = json_object ();
 
   while (tl_mounts_next (&mounts))

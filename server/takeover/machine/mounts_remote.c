@@ -11,8 +11,7 @@
 unsigned
 mounts_count_at (const char *point)
 {
-  struct tl_mount_table mounts =
-      tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  struct tl_mount_table mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE));
   unsigned n = 0;
 
   while (tl_mounts_next (&mounts))
@@ -81,8 +80,7 @@ detach (const char *point)
 void
 mounts_detach_remote (const struct file_systems *all)
 {
-  struct tl_mount_table mounts =
-      tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  struct tl_mount_table mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE));
   json_auto_t *points = json_array ();
 
   while (tl_mounts_next (&mounts))

@@ -307,8 +307,7 @@ check_other_volumes (struct checking *checking)
 static void
 check_client_mounts (struct checking *checking)
 {
-  struct tl_mount_table mounts =
-      tl_mounts_open (TL_MOUNT_TABLE, TL_PROC_MOUNTS);
+  struct tl_mount_table mounts = tl_mounts_open (TL_MOUNT_TABLE);
 
   while (tl_mounts_next (&mounts))
     if (strcmp (mounts.type, "nfs") == 0 &&

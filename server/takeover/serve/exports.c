@@ -297,8 +297,7 @@ is_mounted (const json_t *points, const char *line)
 static bool
 copy_mounted (FILE *from, FILE *to)
 {
-  struct tl_mount_table mounts =
-      tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  struct tl_mount_table mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE));
   json_auto_t *points = json_object ();
   AUTO_FREE char *line = NULL;
   size_t size;

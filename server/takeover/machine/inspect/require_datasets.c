@@ -46,7 +46,7 @@ require_mounts (void)
   if (points)
     return points;
   points = json_object ();
-  mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE));
   while (tl_mounts_next (&mounts))
     json_object_set_new_nocheck (
         points, mounts.point,
