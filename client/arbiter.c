@@ -5,6 +5,7 @@
 #include "query/in_force.h"
 #include "lib/allocate.h"
 #include "lib/child.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 #include "lib/run.h"
 #include "lib/say.h"
@@ -53,12 +54,10 @@ shell_line (const char *prefix, const char *command, option_set passed,
 static int
 become (const char *command, option_set passed, const char *const *words)
 {
-  char *line = shell_line ("exec ", command, passed, words);
+  AUTO_FREE char *line = shell_line ("exec ", command, passed, words);
 
   execl ("/bin/sh", "twinlog", "-c", line, (char *)NULL);
-  command_complain (ARBITER_UNKNOWN, "cannot run /bin/sh: %m");
-  free (line);
-  return ARBITER_UNKNOWN;
+  return command_complain (ARBITER_UNKNOWN, "cannot run /bin/sh: %m");
 }
 
 static volatile sig_atomic_t child;
@@ -175,8 +174,8 @@ static int
 run_test (const struct job *job)
 {
   const struct passwd *user = getpwuid (job->who.uid);
-  char as_user[512] = "", *here, *peer, *there = NULL;
-  int status;
+  AUTO_FREE char *here = NULL, *peer = NULL, *there = NULL;
+  char as_user[512] = "";
 
   if (job->who.uid != 0 && geteuid () == 0) {
     if (user && tl_name_valid (user->pw_name))
@@ -192,12 +191,8 @@ run_test (const struct job *job)
   peer = shell_line ("TWINLOG_NODE=test-b ", here, 0, WORDS (NULL));
   if (typed->given[OPTION_OTHER])
     there = shell_line ("", typed->value[OPTION_OTHER], 0, WORDS (peer));
-  status = call ("twinlog-arbiter-test", HAS (ROUNDS) | HAS (TIMEOUT),
-                 WORDS (here, there));
-  free (here);
-  free (peer);
-  free (there);
-  return status;
+  return call ("twinlog-arbiter-test", HAS (ROUNDS) | HAS (TIMEOUT),
+               WORDS (here, there));
 }
 
 /* Disks hold one volume, so the test borrows blank disks. */

@@ -1,5 +1,6 @@
 #include "bench/pair.h"
 #include "lib/child.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "query/control.h"
 #include "wait.h"
@@ -93,14 +94,12 @@ try_port (unsigned port)
   struct sockaddr_in address = {.sin_family = AF_INET,
                                 .sin_addr.s_addr = htonl (INADDR_LOOPBACK),
                                 .sin_port = htons ((uint16_t)port)};
-  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), failure = 0;
+  AUTO_CLOSE int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-  if (fd == -1)
-    return errno;
-  if (bind (fd, (struct sockaddr *)&address, sizeof address) == -1)
-    failure = errno;
-  close (fd);
-  return failure;
+  return fd == -1 ||
+                 bind (fd, (struct sockaddr *)&address, sizeof address) == -1
+             ? errno
+             : 0;
 }
 
 /* Below those that the kernel hands out. */
@@ -134,7 +133,7 @@ static void
 last_words (const struct bench_pair *pair, unsigned i, char *words, size_t size)
 {
   char line[512], path[128];
-  FILE *log;
+  AUTO_FCLOSE FILE *log = NULL;
 
   words[0] = '\0';
   pair_path (path, sizeof path, pair->directory, ".log", i);
@@ -143,8 +142,6 @@ last_words (const struct bench_pair *pair, unsigned i, char *words, size_t size)
     line[strcspn (line, "\n")] = '\0';
     control_clean (line, words, size);
   }
-  if (log)
-    fclose (log);
 }
 
 /* Ask node A until its status has all STATES.  TL_UNREACHABLE: a node exited.
@@ -183,14 +180,14 @@ await (const struct bench_pair *pair, int report, const char *const states[],
 static int
 create (const struct bench_pair *pair, char *error, size_t error_size)
 {
-  json_t *request = json_pack ("{s:s}", "command", "create"), *answer;
+  json_auto_t *request = json_pack ("{s:s}", "command", "create");
+  json_t *answer;
   char path[128];
   int status;
 
   pair_path (path, sizeof path, pair->directory, ".ctl", 0);
   status =
       control_ask (path, request, CONTROL_TIMEOUT, &answer, error, error_size);
-  json_decref (request);
   if (status != TL_DONE)
     return status;
   status = (int)number_in (answer, "status");

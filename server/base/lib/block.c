@@ -1,4 +1,5 @@
 #include "lib/block.h"
+#include "lib/cleanup.h"
 #include "lib/host.h"
 
 #include "lib/allocate.h"
@@ -95,12 +96,9 @@ block_text (struct block block, const char *file, char *text, size_t size)
 bool
 sysfs_put (const char *path, const char *text)
 {
-  int fd = open (path, O_WRONLY | O_CLOEXEC);
-  bool done = fd != -1 && write (fd, text, strlen (text)) > 0;
+  AUTO_CLOSE int fd = open (path, O_WRONLY | O_CLOEXEC);
 
-  if (fd != -1)
-    close (fd);
-  return done;
+  return fd != -1 && write (fd, text, strlen (text)) > 0;
 }
 
 bool
@@ -127,7 +125,7 @@ block_list (struct block block, const char *directory)
   struct blocks list = {0};
   const struct dirent *entry;
   char path[PATH_MAX];
-  DIR *stream;
+  AUTO_CLOSEDIR DIR *stream = NULL;
 
   snprintf (path, sizeof path, CLASS "/%s/%s", block.name, directory);
   if ((stream = opendir (path)) == NULL)
@@ -135,7 +133,6 @@ block_list (struct block block, const char *directory)
   while ((entry = readdir (stream)) != NULL)
     if (entry->d_name[0] != '.')
       *APPEND (list.at, list.n) = named (entry->d_name);
-  closedir (stream);
   return list;
 }
 
@@ -231,7 +228,7 @@ mapped_start (dev_t partition, uint64_t *sector)
     struct dm_ioctl head;
     char bytes[4096];
   } call = {.bytes = ""};
-  int fd = open ("/dev/mapper/control", O_RDWR | O_CLOEXEC), result;
+  AUTO_CLOSE int fd = open ("/dev/mapper/control", O_RDWR | O_CLOEXEC);
 
   if (fd == -1)
     return false;
@@ -240,9 +237,8 @@ mapped_start (dev_t partition, uint64_t *sector)
                                 .data_start = sizeof call.head,
                                 .flags = DM_STATUS_TABLE_FLAG,
                                 .dev = partition};
-  result = ioctl (fd, DM_TABLE_STATUS, &call);
-  close (fd);
-  return result == 0 && call.head.target_count == 1 &&
+  return ioctl (fd, DM_TABLE_STATUS, &call) == 0 &&
+         call.head.target_count == 1 &&
          sscanf (call.bytes + call.head.data_start +
                      sizeof (struct dm_target_spec),
                  "%*u:%*u %" SCNu64, sector) == 1;

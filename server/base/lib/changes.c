@@ -112,13 +112,12 @@ apply_change (json_t *holder, const json_t *change)
 bool
 tl_changes_apply (json_t **value, const json_t *changes)
 {
-  json_t *holder = json_object ();
+  json_auto_t *holder = json_object ();
   bool good = json_is_array (changes);
 
   json_object_set_new (holder, "", *value);
   for (size_t i = 0; good && i < json_array_size (changes); i++)
     good = apply_change (holder, json_array_get (changes, i));
   *value = good ? json_incref (json_object_get (holder, "")) : NULL;
-  json_decref (holder);
   return *value != NULL;
 }

@@ -1,5 +1,7 @@
 #include "host.h"
 
+#include "cleanup.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -49,11 +51,9 @@ host_is_below (const char *path, const char *directory)
 ssize_t
 host_text (const char *path, char *text, size_t size)
 {
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  AUTO_CLOSE int fd = open (path, O_RDONLY | O_CLOEXEC);
   ssize_t n = fd < 0 ? -1 : read (fd, text, size - 1);
 
-  if (fd >= 0)
-    close (fd);
   text[n < 0 ? 0 : n] = '\0';
   return n;
 }
@@ -151,13 +151,12 @@ host_has_systemd (void)
 enum tl_fact
 host_has_entries (const char *path)
 {
-  DIR *directory = opendir (host_path ("%s", path));
+  AUTO_CLOSEDIR DIR *directory = opendir (host_path ("%s", path));
   unsigned n = 0;
 
   if (!directory)
     return errno == EACCES ? TL_UNKNOWN : TL_NO;
   while (n <= 2 && readdir (directory))
     n++;
-  closedir (directory);
   return n > 2 ? TL_YES : TL_NO;
 }

@@ -1,4 +1,8 @@
+/* sd_notify has no time limit: once a hung systemd's queue is full, it would
+ * stop the watcher for good.
+ */
 #include "lib/manager.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <stddef.h>
@@ -30,8 +34,7 @@ tl_manager_tell (const char *text)
   struct sockaddr_un address = {.sun_family = AF_UNIX};
   const char *path = find ();
   size_t length = strlen (path);
-  int fd, error;
-  bool ok;
+  AUTO_CLOSE int fd = -1;
 
   if (length == 0)
     return true;
@@ -47,10 +50,6 @@ tl_manager_tell (const char *text)
   if (fd == -1)
     return false;
   setsockopt (fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  ok = sendto (fd, text, strlen (text), MSG_NOSIGNAL,
-               (struct sockaddr *)&address, (socklen_t)length) != -1;
-  error = errno;
-  close (fd);
-  errno = error;
-  return ok;
+  return sendto (fd, text, strlen (text), MSG_NOSIGNAL,
+                 (struct sockaddr *)&address, (socklen_t)length) != -1;
 }

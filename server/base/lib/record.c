@@ -2,6 +2,7 @@
 #include "host.h"
 
 #include "file/file.h"
+#include "lib/cleanup.h"
 
 #include <fcntl.h>
 #include <glob.h>
@@ -43,12 +44,12 @@ record_find_file (const char *control, char *file, size_t size)
 
   glob (host_path (RECORD_OF_SETTINGS, "*"), 0, NULL, &all);
   for (size_t i = 0; i < all.gl_pathc && !found; i++) {
-    char *record = load_roots (all.gl_pathv[i]), path[PATH_MAX];
+    AUTO_FREE char *record = load_roots (all.gl_pathv[i]);
+    char path[PATH_MAX];
 
     found = record_value (record, "control", path, sizeof path) &&
             strcmp (path, control) == 0 &&
             record_value (record, "file", file, size);
-    free (record);
   }
   globfree (&all);
   return found;

@@ -124,7 +124,7 @@ recall_entry (struct historian *h, const json_t *entry)
   int64_t calendar = clock_calendar ();
   int64_t age = calendar - earlier (number_in (entry, "time-ms"), calendar);
   struct exchange *x = &h->exchange;
-  json_t *event = event_checked (entry);
+  json_auto_t *event = event_checked (entry);
 
   for (enum channel c = 0; c < CHANNELS; c++)
     if (status_says (entry, "sent", channel_words[c]))
@@ -137,7 +137,6 @@ recall_entry (struct historian *h, const json_t *entry)
     keep (x->own, event);
   if (event)
     observer_recall (&h->observer, event, age);
-  json_decref (event);
 }
 
 /* RESET is the last mark of the boot that had the LAST event. */
@@ -167,8 +166,8 @@ static void
 recall (struct historian *h, bool again)
 {
   char error[EVENT_TEXT];
-  json_t *entries = archive_exists ()
-                        ? archive_read (h->order.volume, EVENTS_KEPT, error)
+  json_auto_t *entries =
+      archive_exists () ? archive_read (h->order.volume, EVENTS_KEPT, error)
                         : json_array ();
   const json_t *entry, *last = NULL, *reset = NULL;
   size_t i;
@@ -189,14 +188,13 @@ recall (struct historian *h, bool again)
   }
   if (!again)
     note_start (h->observer.events, last, reset);
-  json_decref (entries);
 }
 
 static void
 record_events (struct historian *h, const struct takeover_status *node)
 {
   int64_t now = h->observer.now;
-  json_t *copies =
+  json_auto_t *copies =
       exchange_receive (&h->exchange, node, now, clock_calendar ());
   json_t *event;
   size_t i;
@@ -212,7 +210,6 @@ record_events (struct historian *h, const struct takeover_status *node)
     keep (h->exchange.copies, event);
     observer_recall (&h->observer, event, 0);
   }
-  json_decref (copies);
 }
 
 /* journald may remove all events of a quiet boot, whose crash must still show.
@@ -220,10 +217,10 @@ record_events (struct historian *h, const struct takeover_status *node)
 static void
 mark_boot (struct historian *h)
 {
-  json_t *mark = event_set (json_object (), "text", "the agent still runs");
+  json_auto_t *mark =
+      event_set (json_object (), "text", "the agent still runs");
 
   historian_record (mark, h->order.volume, h->node);
-  json_decref (mark);
   h->mark_at = h->observer.now + MARK_EVERY;
 }
 
@@ -295,7 +292,7 @@ send_alert (const struct alert *alert, enum channel channel)
 static void
 take_result (struct historian *h, enum channel c)
 {
-  json_t *result = task_result (h->senders[c].fd);
+  json_auto_t *result = task_result (h->senders[c].fd);
   int64_t now = h->observer.now;
 
   if (json_object_get (result, "sent")) {
@@ -308,7 +305,6 @@ take_result (struct historian *h, enum channel c)
         result ? text_in (result, "why") : "its process was killed",
         text_in (result, "output")[0] ? ": " : "", text_in (result, "output"),
         h->order.volume);
-  json_decref (result);
 }
 
 static void

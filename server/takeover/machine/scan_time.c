@@ -7,6 +7,7 @@
  */
 #include "machine/here.h"
 #include "lib/child.h"
+#include "lib/cleanup.h"
 
 #include <stdcountof.h>
 #include <sys/file.h>
@@ -33,12 +34,10 @@ get (unsigned scan)
 static bool
 set (unsigned scan, long value)
 {
-  int fd = open (host_path (PARAMETER, scans[scan]), O_WRONLY | O_TRUNC);
-  bool written = fd != -1 && dprintf (fd, "%ld\n", value) > 0;
+  AUTO_CLOSE int fd =
+      open (host_path (PARAMETER, scans[scan]), O_WRONLY | O_TRUNC);
 
-  if (fd != -1)
-    close (fd);
-  return written;
+  return fd != -1 && dprintf (fd, "%ld\n", value) > 0;
 }
 
 static int

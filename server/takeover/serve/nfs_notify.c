@@ -6,6 +6,7 @@
  */
 #include "serve/nfs.h"
 #include "lib/child.h"
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 
@@ -31,13 +32,12 @@ static bool
 name_address (const struct serve_address *address)
 {
   const char *path = host_path (HOSTS, address->text);
-  FILE *from = fopen ("/etc/hosts", "re"), *to = fopen (path, "we");
+  AUTO_FCLOSE FILE *from = fopen ("/etc/hosts", "re");
+  FILE *to = fopen (path, "we");
   int c;
 
   while (from && to && (c = getc (from)) != EOF)
     putc (c, to);
-  if (from)
-    fclose (from);
   if (!to)
     return false;
   fprintf (to, "\n%s %s\n", address->text, address->text);
@@ -98,18 +98,13 @@ static bool
 copy_queue (int state, const struct serve_address *address)
 {
   const char *path = host_path (COPY, address->text);
-  int from = openat (state, "statd", DIRECTORY), to;
-  bool copied;
+  AUTO_CLOSE int from = openat (state, "statd", DIRECTORY), to = -1;
 
   if (from == -1)
     return false;
   mkdir (path, 0700);
   to = open (path, DIRECTORY);
-  copied = to != -1 && nfs_copy_directory (from, to, "sm.bak");
-  if (to != -1)
-    close (to);
-  close (from);
-  return copied;
+  return to != -1 && nfs_copy_directory (from, to, "sm.bak");
 }
 
 void
@@ -142,7 +137,7 @@ static void
 drop_notified (const struct nfs_notices *notices, int state)
 {
   int fd = openat (state, "statd/sm.bak", DIRECTORY);
-  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  AUTO_CLOSEDIR DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
 
   if (!all)
@@ -154,7 +149,6 @@ drop_notified (const struct nfs_notices *notices, int state)
                   F_OK) == -1 &&
           errno == ENOENT)
         unlinkat (fd, entry->d_name, 0);
-  closedir (all);
 }
 
 void

@@ -9,6 +9,7 @@
 
 #include "config/typed.h"
 #include "lib/child.h"
+#include "lib/cleanup.h"
 #include "lib/exit.h"
 #include "lib/manager.h"
 #include "file/file.h"
@@ -249,7 +250,8 @@ attach (struct attaching *a)
 static void
 make_absolute (char path[CONTROL_PATH_SIZE])
 {
-  char why[TL_WHY], *absolute = NULL;
+  AUTO_FREE char *absolute = NULL;
+  char why[TL_WHY];
   struct tl_held held;
 
   if (tl_file_socket (&held, path, why) == 0) {
@@ -258,7 +260,6 @@ make_absolute (char path[CONTROL_PATH_SIZE])
   }
   if (absolute)
     snprintf (path, CONTROL_PATH_SIZE, "%s", absolute);
-  free (absolute);
 }
 
 /* The paths and names that the agent goes by. */

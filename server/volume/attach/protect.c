@@ -1,4 +1,5 @@
 #include "attach/agent.h"
+#include "lib/cleanup.h"
 
 #include <fcntl.h>
 #include <malloc.h>
@@ -14,14 +15,12 @@
 bool
 agent_protect (void)
 {
-  int fd = open ("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+  AUTO_CLOSE int fd = open ("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
   bool spared = fd != -1 && write (fd, "-1000", 5) == 5;
   bool flusher = prctl (PR_SET_IO_FLUSHER, 1, 0, 0, 0) == 0;
   struct rlimit limit;
   bool locked;
 
-  if (fd != -1)
-    close (fd);
   mallopt (M_TRIM_THRESHOLD, 64 << 20);
   mallopt (M_MMAP_MAX, 0);
   if (getrlimit (RLIMIT_MEMLOCK, &limit) == 0) {

@@ -5,6 +5,7 @@
 #include "resources/paths.h"
 #include "node/resize.h"
 #include "resources/listener.h"
+#include "lib/cleanup.h"
 #include "lib/thread.h"
 
 #include <errno.h>
@@ -263,11 +264,9 @@ static void
 ask_for_privileges (struct tl_node *node)
 {
   bool flusher = prctl (PR_SET_IO_FLUSHER, 1, 0, 0, 0) == 0;
-  int fd = open ("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+  AUTO_CLOSE int fd = open ("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
   bool spared = fd != -1 && write (fd, "-1000", 5) == 5;
 
-  if (fd != -1)
-    close (fd);
   /* The unit gives it to the node, not to the commands that this runs. */
   prctl (PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_SYS_RESOURCE, 0, 0);
   if (flusher && spared)

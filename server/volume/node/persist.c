@@ -13,6 +13,7 @@
  */
 #include "node/shared.h"
 #include "resources/paths.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -118,7 +119,7 @@ run (uv_work_t *work)
 {
   struct tl_node *node = work->data;
   struct tl_persist *persist = &node->persist;
-  char *text;
+  AUTO_FREE char *text = NULL;
 
   persist->pidfd = -1;
   persist->saved->result = -1;
@@ -139,7 +140,6 @@ run (uv_work_t *work)
                          persist->saved->reason, TL_REASON);
   if (text && !save_apart (node, text))
     save (node, text);
-  free (text);
 }
 
 /* ---- What comes of it ---- */

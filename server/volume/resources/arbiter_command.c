@@ -7,8 +7,10 @@
  */
 #include "resources/arbiter_call.h"
 
+#include "lib/cleanup.h"
 #include "lib/clock.h"
 #include "resources/process.h"
+#include "lib/host.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -104,7 +106,7 @@ start (struct tl_arbiter *arbiter, char *const arguments[], int out, int err,
 {
   char node[sizeof "TWINLOG_NODE=" + TL_NAME_SIZE], *words[] = {node};
   int error = ECANCELED;
-  char **environment;
+  AUTO_FREE char **environment = NULL;
   bool ended;
 
   snprintf (node, sizeof node, "TWINLOG_NODE=%s",
@@ -117,7 +119,6 @@ start (struct tl_arbiter *arbiter, char *const arguments[], int out, int err,
   pthread_mutex_unlock (&arbiter->child_lock);
   if (!ended)
     error = tl_spawn (arguments, environment, out, err, child);
-  free (environment);
   if (error)
     return error;
   pthread_mutex_lock (&arbiter->child_lock);
@@ -135,30 +136,23 @@ start (struct tl_arbiter *arbiter, char *const arguments[], int out, int err,
 static bool
 hangs (pid_t group)
 {
-  DIR *all = opendir ("/proc");
+  AUTO_CLOSEDIR DIR *all = opendir ("/proc");
   struct dirent *entry;
   bool found = false;
 
   while (all && !found && (entry = readdir (all)) != NULL) {
     char path[sizeof entry->d_name + 16], line[512], state;
-    const char *rest = NULL;
-    FILE *stat;
+    const char *rest;
     int of;
 
     if (!isdigit ((unsigned char)entry->d_name[0]))
       continue;
     snprintf (path, sizeof path, "/proc/%s/stat", entry->d_name);
-    stat = fopen (path, "re");
-    if (!stat)
-      continue;
-    if (fgets (line, sizeof line, stat))
-      rest = strrchr (line, ')'); /* its name may have any characters */
-    fclose (stat);
+    host_text (path, line, sizeof line);
+    rest = strrchr (line, ')'); /* its name may have any characters */
     found = rest && sscanf (rest, ") %c %*d %d", &state, &of) == 2 &&
             of == group && state != 'Z' && state != 'X';
   }
-  if (all)
-    closedir (all);
   return found;
 }
 
@@ -195,8 +189,7 @@ attend (struct tl_arbiter *arbiter, pid_t child, uint64_t limit,
     kill (-child, SIGKILL);
     poll (&end, 1, KILL_MS); /* without a descriptor it is a pause */
   }
-  if (pidfd != -1)
-    close (pidfd);
+  cleanup_close (&pidfd);
   /* From here on its number may be another's. */
   pthread_mutex_lock (&arbiter->child_lock);
   arbiter->child = 0;
@@ -247,18 +240,14 @@ tl_arbiter_command (struct tl_arbiter *arbiter, const char *command,
     fcntl (err[0], F_SETFL, O_NONBLOCK);
     error = start (arbiter, arguments, out[1], err[1], &child);
   }
-  if (out[1] != -1)
-    close (out[1]);
-  if (err[1] != -1)
-    close (err[1]);
+  cleanup_close (&out[1]);
+  cleanup_close (&err[1]);
   if (error)
     r = fail (arbiter, "cannot run the arbiter: %s", strerror (error));
   else
     r = attend (arbiter, child, limit, said);
-  if (out[0] != -1)
-    close (out[0]);
-  if (err[0] != -1)
-    close (err[0]);
+  cleanup_close (&out[0]);
+  cleanup_close (&err[0]);
   free (script);
   return r;
 }

@@ -7,6 +7,7 @@
 #include "claims.h"
 #include "limit.h"
 #include "file/mounts.h"
+#include "lib/cleanup.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -37,21 +38,16 @@ static const struct dialect version_1 = {{"memory.limit_in_bytes", NULL},
 static bool
 read_number (const char *dir, const char *name, uint64_t *number)
 {
-  FILE *file = tl_limit_open (dir, name);
-  bool found;
+  AUTO_FCLOSE FILE *file = tl_limit_open (dir, name);
 
-  if (file == NULL)
-    return false;
-  found = fscanf (file, "%" SCNu64, number) == 1;
-  fclose (file);
-  return found;
+  return file && fscanf (file, "%" SCNu64, number) == 1;
 }
 
 /* What of a cgroup's usage the kernel would give up first. */
 static uint64_t
 page_cache (const char *dir, const struct dialect *dialect)
 {
-  FILE *file = tl_limit_open (dir, "memory.stat");
+  AUTO_FCLOSE FILE *file = tl_limit_open (dir, "memory.stat");
   char line[256], key[128];
   uint64_t value, sum = 0;
 
@@ -62,7 +58,6 @@ page_cache (const char *dir, const struct dialect *dialect)
         (strcmp (key, dialect->active) == 0 ||
          strcmp (key, dialect->inactive) == 0))
       sum += value;
-  fclose (file);
   return sum;
 }
 
@@ -146,8 +141,9 @@ check_up_the_tree (const char *mount, const char *root, const char *path,
 static void
 own_cgroup (const char *proc, bool unified, char path[PATH_MAX])
 {
-  FILE *file = tl_limit_open (proc, "self/cgroup");
-  char *line = NULL, *controllers, *name;
+  AUTO_FCLOSE FILE *file = tl_limit_open (proc, "self/cgroup");
+  AUTO_FREE char *line = NULL;
+  char *controllers, *name;
   size_t space = 0;
 
   path[0] = '\0';
@@ -167,8 +163,6 @@ own_cgroup (const char *proc, bool unified, char path[PATH_MAX])
       break;
     }
   }
-  free (line);
-  fclose (file);
 }
 
 /* Check one line of mountinfo: is it of a hierarchy with a memory controller,

@@ -3,6 +3,7 @@
  */
 #include "etcd.h"
 
+#include "lib/cleanup.h"
 #include "lib/fields.h"
 
 #include <stdarg.h>
@@ -95,19 +96,18 @@ etcd_open (struct etcd_member *member, const struct etcd_config *config,
 static void
 add_header (struct etcd_member *member, const char *name, const char *value)
 {
-  char *line;
+  AUTO_FREE char *line = NULL;
 
   if (asprintf (&line, "%s: %s", name, value) < 0 ||
       !(member->headers = curl_slist_append (member->headers, line)))
     arbiter_fail ("out of memory");
-  free (line);
 }
 
 void
 etcd_post (struct etcd_member *member, const char *path, json_t *request,
            const char *token)
 {
-  char *text = json_dumps (request, JSON_COMPACT), *url;
+  AUTO_FREE char *text = json_dumps (request, JSON_COMPACT), *url = NULL;
 
   if (!text || asprintf (&url, "%s%s", member->endpoint, path) < 0)
     arbiter_fail ("cannot encode a request; is the user's name in UTF-8?");
@@ -121,8 +121,6 @@ etcd_post (struct etcd_member *member, const char *path, json_t *request,
   SET (member, CURLOPT_URL, url);
   SET (member, CURLOPT_HTTPHEADER, member->headers);
   SET (member, CURLOPT_COPYPOSTFIELDS, text);
-  free (url);
-  free (text);
   json_decref (request);
   json_decref (member->answer);
   member->answer = NULL;

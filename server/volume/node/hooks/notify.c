@@ -6,6 +6,7 @@
  */
 #include "node/shared.h"
 #include "report/report_json.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -212,10 +213,9 @@ run (uv_work_t *work)
   /* Nobody writes to it. */
   char *command = (char *)(uintptr_t)notify->command;
   char *arguments[] = {shell, option, script, shell, command, NULL};
-  char **environment = make_environment (notify);
+  AUTO_FREE char **environment = make_environment (notify);
 
   notify->error = environment ? start (notify, arguments, environment) : ENOMEM;
-  free (environment);
   notify->pidfd = notify->error ? -1 : pidfd_open (notify->child, 0);
   if (!notify->error && notify->pidfd == -1)
     wait_here (node);
