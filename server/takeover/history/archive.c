@@ -36,6 +36,9 @@ archive_is_persistent (void)
   return !in_ram;
 }
 
+/* sd_journal_sendv has no time limit, and a hung journald must not delay a
+ * reset.
+ */
 static bool
 send_fields (const char *fields, int flags)
 {
