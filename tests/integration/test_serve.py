@@ -41,11 +41,17 @@ def test_announced():
         pair.equal(server.serve('start-address'), '', 'output')
         pair.check('tentative' not in server.addresses()[floating],
                    'the address is not usable at once')
+        pair.equal('deprecated' in server.addresses()[floating],
+                   ':' in floating, 'deprecated')
         pair.wait_for(corrected, 'the announcement', 20)
         mislead()
         if time.monotonic() - began < 3:  # else the last one may be gone
             pair.wait_for(corrected, 'its repetition', 20)
         server.configure('serve-address = nonsense')
+        if ':' not in floating:  # the stop also finds it with another prefix
+            server.run('ip', 'address', 'add', f'{floating}/16', 'dev', 'eth0')
+            server.run('ip', 'address', 'del',
+                       f'{floating}/{network.LENGTH[family]}', 'dev', 'eth0')
         for _ in range(2):
             pair.equal(server.serve('stop-address'), '', 'output')
             pair.equal(server.addresses(), {}, 'addresses after the stop')
