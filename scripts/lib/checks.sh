@@ -69,18 +69,18 @@ check_python() {
 # The page's types are in its comments, so tsc only checks them.  npm installs
 # the tools below build/.
 check_javascript() {
-  local page=$ROOT/client/cockpit tools=$ROOT/build/javascript
+  local lint=$ROOT/tests/javascript tools=$ROOT/build/javascript
   if ! node -e 'process.exit(+(parseInt(process.versions.node) < 26))'; then
     echo 'the checks of the Cockpit page need Node.js 26, with npm'
     return 1
   fi
-  if ! cmp -s "$page/lint/package-lock.json" "$tools/installed"; then
-    mkdir -p "$tools" && cp "$page"/lint/package*.json "$tools" &&
+  if ! cmp -s "$lint/package-lock.json" "$tools/installed"; then
+    mkdir -p "$tools" && cp "$lint"/package*.json "$tools" &&
       npm ci --prefix "$tools" --cache "$tools/cache" --ignore-scripts \
         --no-audit --no-fund &&
       cp "$tools"/{package-lock.json,installed} || return
   fi
-  cd "$page" && cp lint/eslint.config.mjs "$tools" &&
+  cd "$ROOT/client/cockpit" && cp "$lint/eslint.config.mjs" "$tools" &&
     "$tools/node_modules/.bin/eslint" -c "$tools/eslint.config.mjs" ./*.js &&
     "$tools/node_modules/.bin/tsc"
 }
