@@ -131,7 +131,12 @@ check_tidy() (
   jq 'unique_by(.file)' "$1/compile_commands.json" \
     >"$work/compile_commands.json" && "${@:3}" >"$work/files" || exit
   echo "$(wc -l <"$work/files") files"
-  xargs -r -a "$work/files" -d '\n' -n 1 -P "$(nproc)" clang-tidy-22 \
+  # The analyzer ignores cleanup attributes, and would report each as a leak.
+  while read -r file; do
+    checks=
+    ! grep -q AUTO_FREE "$file" || checks=-clang-analyzer-unix.Malloc
+    printf '%s\n' "--checks=$checks" "$file"
+  done <"$work/files" | xargs -r -d '\n' -n 2 -P "$(nproc)" clang-tidy-22 \
     -p "$work" --quiet "${less[@]}" 2>"$work/log" && exit
   grep -E 'error|rror while' "$work/log"
   exit 1
