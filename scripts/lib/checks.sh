@@ -134,7 +134,7 @@ check_tidy() (
   # The analyzer ignores cleanup attributes, and would report each as a leak.
   while read -r file; do
     checks=
-    ! grep -q AUTO_FREE "$file" || checks=-clang-analyzer-unix.Malloc
+    ! grep -q 'AUTO_FREE\|AUTO (' "$file" || checks=-clang-analyzer-unix.Malloc
     printf '%s\n' "--checks=$checks" "$file"
   done <"$work/files" | xargs -r -d '\n' -n 2 -P "$(nproc)" clang-tidy-22 \
     -p "$work" --quiet "${less[@]}" 2>"$work/log" && exit
