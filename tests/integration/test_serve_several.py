@@ -106,7 +106,7 @@ def test_one_is_missing():
 def test_reload():
     server, client = connected()
     add_network(server, client)
-    # A stop leaves this file.
+    # The list alone is no sign of a start.
     server.write('/run/twinlog-slog0.address-list', f'{ENTRIES[SIX]}\n')
     server.serve('reload-address')
     equal(held(server), set(), 'addresses of a standby')
