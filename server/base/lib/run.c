@@ -21,6 +21,7 @@
 
 #define PATIENCE 10           /* times the limit, for a program at work */
 #define LOOK_EVERY 1000       /* milliseconds between calls of host_at_work */
+#define UNWATCHED 10          /* ms between looks, if pidfd_open has failed */
 #define MOST_TEXT (16L << 20) /* bytes of output that are kept */
 
 /* Output goes to files in memory.  Unlike a pipe, a file neither blocks nor
@@ -137,7 +138,7 @@ start (struct run *run, struct child *child, const struct rlimit *files)
   pid_t parent = getpid ();
   sigset_t all, before;
   char **text;
-  int error, pidfd = -1;
+  int error;
 
   *child = (struct child){-1, -1, -1, child->started, now, now, -1};
   if (run->argv == NULL || late ||
@@ -153,17 +154,12 @@ start (struct run *run, struct child *child, const struct rlimit *files)
     child->pid = child_fork (CHILD_OUTLIVES);
   if (child->pid == 0)
     be_child (run, child, files, parent);
-  /* new_output has left a descriptor free for this. */
-  if (child->pid > 0)
-    pidfd = pidfd_open (child->pid, 0);
   error = errno;
   sigprocmask (SIG_SETMASK, &before, NULL);
-  if (pidfd != -1)
-    return pidfd;
-
-  run_kill (child);
+  /* Even without memory for a pidfd, an import must run to its end. */
   if (child->pid > 0)
-    child_abandon (child->pid, NULL);
+    return pidfd_open (child->pid, 0);
+
   finish (run, child, RUN_MISSING);
   text = run->stderr_apart ? &run->errors : &run->output;
   free (*text);
@@ -220,8 +216,10 @@ advance (struct run *run, struct child *child, int *pidfd,
   int64_t next = check (run, child);
 
   if (child->pid != 0)
-    return next;
-  close (*pidfd);
+    return *pidfd >= 0 ? next
+                       : earlier (next, clock_milliseconds () + UNWATCHED);
+  if (*pidfd >= 0)
+    close (*pidfd);
   *pidfd = -1;
   if (run->status == RUN_HUNG || run->then == NULL || !run->then (run))
     return INT64_MAX;
