@@ -48,8 +48,9 @@ def test_announced():
         if time.monotonic() - began < 3:  # else the last one may be gone
             pair.wait_for(corrected, 'its repetition', 20)
         server.configure('serve-address = nonsense')
-        if ':' not in floating:  # the stop also finds it with another prefix
-            server.run('ip', 'address', 'add', f'{floating}/16', 'dev', 'eth0')
+        if ':' not in floating:  # the stop also finds it with a peer
+            server.run('ip', 'address', 'add', floating, 'peer',
+                       '198.51.100.1/16', 'dev', 'eth0')
             server.run('ip', 'address', 'del',
                        f'{floating}/{network.LENGTH[family]}', 'dev', 'eth0')
         for _ in range(2):

@@ -3,6 +3,7 @@
  */
 #include "serve/health.h"
 #include "serve/serve.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/cleanup.h"
 #include "lib/host.h"
@@ -26,42 +27,60 @@ list_of (const struct serve_config *config)
   return host_path (SERVE_ADDRESS_LIST, config->volume);
 }
 
-/* 0, or an error of libnl. */
-static int
-change (const struct serve_address *address, unsigned prefix,
-        typeof (rtnl_addr_add) *request, int flags)
+static struct nl_addr *
+local_of (const struct serve_address *address)
 {
-  bool v6 = address->ip.any.sa_family == AF_INET6;
-  struct nl_addr *local =
-      v6 ? nl_addr_build (AF_INET6, &address->ip.v6.sin6_addr, 16)
-         : nl_addr_build (AF_INET, &address->ip.v4.sin_addr, 4);
-  struct rtnl_addr *entry = rtnl_addr_alloc ();
-  struct nl_sock *kernel = nl_socket_alloc ();
-  int r = local && entry && kernel ? nl_connect (kernel, NETLINK_ROUTE)
-                                   : -NLE_NOMEM;
+  return allocated (
+      address->ip.any.sa_family == AF_INET6
+          ? nl_addr_build (AF_INET6, &address->ip.v6.sin6_addr, 16)
+          : nl_addr_build (AF_INET, &address->ip.v4.sin_addr, 4));
+}
 
-  if (r >= 0) {
-    rtnl_addr_set_local (entry, local);
-    rtnl_addr_set_prefixlen (entry, (int)prefix);
-    rtnl_addr_set_ifindex (entry, (int)if_nametoindex (address->interface));
-    if (v6) {
-      rtnl_addr_set_flags (entry, IFA_F_NODAD);
-      /* Deprecated, so that this machine's own connections do not use it. */
-      rtnl_addr_set_preferred_lifetime (entry, 0);
-      rtnl_addr_set_valid_lifetime (entry, UINT32_MAX);
-    }
-    r = request (kernel, entry, flags);
+int
+serve_address_add (const struct serve_address *address)
+{
+  struct nl_addr *local = local_of (address);
+  struct rtnl_addr *entry = allocated (rtnl_addr_alloc ());
+  struct nl_sock *kernel = allocated (nl_socket_alloc ());
+  int r;
+
+  rtnl_addr_set_local (entry, local);
+  rtnl_addr_set_prefixlen (entry, (int)address->prefix);
+  rtnl_addr_set_ifindex (entry, (int)if_nametoindex (address->interface));
+  if (address->ip.any.sa_family == AF_INET6) {
+    rtnl_addr_set_flags (entry, IFA_F_NODAD);
+    /* Deprecated, so that this machine's own connections do not use it. */
+    rtnl_addr_set_preferred_lifetime (entry, 0);
+    rtnl_addr_set_valid_lifetime (entry, UINT32_MAX);
   }
+  r = nl_connect (kernel, NETLINK_ROUTE)
+          ?: rtnl_addr_add (kernel, entry, NLM_F_REPLACE);
   nl_addr_put (local);
   rtnl_addr_put (entry);
   nl_socket_free (kernel);
   return r;
 }
 
-int
-serve_address_add (const struct serve_address *address)
+/* The peer is about to add ADDRESS, so it must go whatever its prefix is now.
+ * rtnl_addr_delete would add IFA_ADDRESS, which makes the kernel compare that.
+ */
+static int
+delete_entry (const struct serve_address *address)
 {
-  return change (address, address->prefix, rtnl_addr_add, NLM_F_REPLACE);
+  struct ifaddrmsg head = {.ifa_family = address->ip.any.sa_family,
+                           .ifa_prefixlen = address->prefix,
+                           .ifa_index = if_nametoindex (address->interface)};
+  struct nl_addr *local = local_of (address);
+  struct nl_msg *message = allocated (nlmsg_alloc_simple (RTM_DELADDR, 0));
+  struct nl_sock *kernel = allocated (nl_socket_alloc ());
+  int r;
+
+  nlmsg_append (message, &head, sizeof head, NLMSG_ALIGNTO);
+  nla_put_addr (message, IFA_LOCAL, local);
+  r = nl_connect (kernel, NETLINK_ROUTE) ?: nl_send_sync (kernel, message);
+  nl_addr_put (local);
+  nl_socket_free (kernel);
+  return r;
 }
 
 /* The stop must not remove an address that this machine needs. */
@@ -145,11 +164,7 @@ serve_address_remove (const struct serve_address *address)
             address->interface);
   changed = host_line (path, before, sizeof before) &&
             strcmp (before, "0") == 0 && serve_write (path, "1");
-  r = change (address, address->prefix, rtnl_addr_delete, 0);
-  /* The peer is about to add it, so it must go even with another prefix. */
-  if (address->ip.any.sa_family == AF_INET)
-    for (unsigned prefix = 0; r == -NLE_NOADDR && prefix <= 32; prefix++)
-      r = change (address, prefix, rtnl_addr_delete, 0);
+  r = delete_entry (address);
   if (changed)
     serve_write (path, "0");
   return r;
