@@ -100,8 +100,15 @@ def upgraded(debian, both, package):
         output = install(debian, package, expect=100)
         pair.equal(re.findall(r'other.conf: .* parameter (\S+);', output),
                    ['gone='], f'the refusal in {output}')
-    os.unlink(path)
+    with open(path, 'w') as file:
+        file.write('endpoints = the file of another program\n')
+    debian.run('sh', '-c', """echo 'echo \\"version\\": \\"0.11.0\\"' >$0
+               chmod +x $0""", '/usr/sbin/twinlog')
+    pair.contains(install(debian, package, expect=100), ['before 0.12.0'],
+                  'the refusal beside an old node')
+    os.unlink(debian.path('/usr/sbin/twinlog'))
     output = install(debian, package)
+    os.unlink(path)
     pair.contains(output, ['go on with version', 'slog0-alpha.conf',
                            'slog0-beta.conf'], 'apt-get install')
     for node in both.nodes:

@@ -12,7 +12,7 @@
 #define UBLK_ANY UINT32_MAX /* in place of the number of a device */
 
 /* *NUMBER: the wanted one or UBLK_ANY, then that of the new device.  The kernel
- * keeps TOKEN with it, as `ublksrv_flags`.  USER_COPY: see ublk_queue.h.
+ * keeps TOKEN with it, as `ublksrv_flags`.
  */
 int ublk_add (uint32_t *number, uint64_t token);
 int ublk_set_size (uint32_t number, uint64_t size, uint64_t block_size);
