@@ -220,14 +220,17 @@ has_begun (const struct tl_takeover *t)
 }
 
 /* F10: an earlier failover has promoted this node, and the peer that had the
- * pool was switched off afterwards.  The import would wait for it.
+ * pool was switched off afterwards.  The import would wait for it.  After
+ * this attempt's own promotion or import, a peer that is missing has returned
+ * since, so nothing shows that it is off.
  */
 static bool
 waits_for_dead_peer (const struct tl_takeover *t)
 {
   return tl_takeover_asks_node (t) && peer_is_off (t) &&
          t->node.role == TL_PRIMARY && t->node.suspended &&
-         !t->node.connected && !t->node.arbiter && !t->progress.degraded;
+         !t->node.connected && !t->node.arbiter && !t->progress.degraded &&
+         !t->progress.promoted && !t->progress.imported;
 }
 
 static struct tl_decision

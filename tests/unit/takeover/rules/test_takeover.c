@@ -322,6 +322,13 @@ START_TEST (waiting_primary_degrades)
     t.fence = TL_FENCE_OFF;
     t.node.connected = t.node.arbiter = false;
     t.node.suspended = true;
+    for (unsigned i = 0; i < 2; i++) { /* it has returned since the fence */
+      bool *done = i ? &t.progress.promoted : &t.progress.imported;
+
+      *done = true;
+      ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_DEGRADE);
+      *done = false;
+    }
     if (fenced)
       does (DEGRADE);
     ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_DEGRADE);
