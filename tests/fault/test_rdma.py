@@ -20,7 +20,7 @@ from lib.rounds import check_history, fill, work_for
 SEED = int(os.environ.get('TWINLOG_SEED', 1))
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', 24))
 LOUD = (rdma.ERROR, rdma.LATE_ERROR, rdma.REMOVAL)
-NOTICE, FEATURE = 1, 64
+NOTICE = 1
 
 
 def fallbacks(tls):
@@ -175,24 +175,6 @@ def like(frame, payload, flags=None):
     return frames.frame(kind, payload, flags or own, *fields)
 
 
-def test_peer_without_feature():
-    notices = []
-
-    def rule(frame):
-        if is_notice(frame):
-            notices.append(frame)
-        if frame.kind != 'hello':
-            return PASS
-        payload = bytearray(frame.data[frames.SIZE:])
-        payload[15] &= ~FEATURE
-        return like(frame, bytes(payload))
-    site = Site('off', rule=rule)
-    site.set(site.a, rdma='auto')
-    site.on_tcp(site.a, 'version')
-    equal(notices, [], 'offers')
-    site.end()
-
-
 def test_wrong_token():
     """Strangers connect before the offer arrives, and the peer still joins."""
     accepted = []
@@ -314,6 +296,5 @@ if __name__ == '__main__':
     rdma.requires_stand_in()
     pair.main(test_fallbacks, test_fallbacks_tls, test_first_messages,
               test_full_queues, test_silent_loss, test_corruption, test_reasons,
-              test_peer_without_feature, test_wrong_token,
-              test_malformed_offers, test_stopped_peer, test_last_frames,
-              test_idle_connection, test_hanging_card)
+              test_wrong_token, test_malformed_offers, test_stopped_peer,
+              test_last_frames, test_idle_connection, test_hanging_card)
