@@ -130,7 +130,8 @@ tl_takeover_is_unreserved (const struct tl_leaf *leaf)
          !leaf->keys.stranger;
 }
 
-bool
+/* F7: does an agent run on the other machine that can admit a registration? */
+static bool
 tl_takeover_peer_admits (const struct tl_takeover *t)
 {
   return tl_takeover_peer_reports (t) && t->peer.report.needs_key != TL_UNKNOWN;

@@ -102,9 +102,6 @@ uint64_t tl_takeover_imported_txg (const struct tl_takeover *takeover,
 /* F7: may the serving machine reserve this disk? */
 bool tl_takeover_is_unreserved (const struct tl_leaf *leaf);
 
-/* F7: does an agent run on the other machine that can admit a registration? */
-bool tl_takeover_peer_admits (const struct tl_takeover *takeover);
-
 /* F7: has this machine a disk to reserve, and a peer that can admit that? */
 bool tl_takeover_would_hold (const struct tl_takeover *takeover);
 

@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <pwd.h>
-#include <stdcountof.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>

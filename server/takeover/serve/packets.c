@@ -78,7 +78,8 @@ send_v6 (const struct serve_address *address, const char *hardware, bool probe)
                  sizeof all) != -1;
 }
 
-bool
+/* The Ethernet address of its interface.  False with errno. */
+static bool
 serve_find_hardware (const struct serve_address *address,
                      char hardware[ETH_ALEN])
 {

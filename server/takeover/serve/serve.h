@@ -190,10 +190,6 @@ void serve_keep (const struct serve_config *config,
                  const struct serve_addresses *ours, int note)
     __attribute__ ((noreturn));
 
-/* The Ethernet address of its interface.  False with errno. */
-bool serve_find_hardware (const struct serve_address *address,
-                          char hardware[ETH_ALEN]);
-
 /* Tell the neighbours that ADDRESS is on this machine.  False with errno. */
 bool serve_announce (const struct serve_address *address);
 

@@ -19,8 +19,8 @@
 int64_t control_process (const char *path);
 
 /* Where the node with the status NODE serves NBD: at GIVEN if that is not NULL,
- * else on its own socket, else, where it has none,
- * on nbdkit's.  PATH has CONTROL_PATH_SIZE bytes.  True: it is its own.
+ * else on its own socket, else, where it has none, on nbdkit's.  PATH has
+ * CONTROL_PATH_SIZE bytes.  True: it is its own.
  */
 bool control_nbd_socket (const json_t *node, const char *given, char *path);
 
