@@ -156,11 +156,6 @@ setup_name_risks (const struct setup_job *job)
             "disks.\n",
             config->moves_on_hang ? ", hangs," : "");
   if (HAS (risks, TL_RISK_PLAIN_LINK))
-    printf ("- %s, anyone on the replication network can read and change the "
-            "log.\n  Unless it is a direct cable, %s.\n",
-            config->tls.mode == TL_TLS_ON ? "With tls=on" : "Without TLS",
-            config->tls.mode == TL_TLS_ON
-                ? "use tls=require"
-                : "follow \"ENABLING TLS\" in twinlog-security(7)\n  after the "
-                  "setup");
+    puts ("- With tls=off, every user of either machine, and anyone on the "
+          "replication\n  network, can read and change the log.");
 }

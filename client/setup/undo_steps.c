@@ -273,7 +273,7 @@ forget (const struct setup_job *job)
                 "serial.[0-9]*}");
   if (job->facts.file)
     setup_delete (job->parameters.config.state,
-                  "{.saved,.peer,.checkpoint,.lock,}{.new,}");
+                  "{.saved,.peer,.key,.checkpoint,.lock,}{.new,}");
   setup_delete (job->file, "{.setup,}");
   if (volume_each_file (host_path (TL_CONFIG_DIRECTORY), "", ".conf",
                         count_volume, &others) &&

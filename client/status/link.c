@@ -50,14 +50,17 @@ show_transport (const json_t *node, FILE *stream)
     return;
   fprintf (stream, "    transport:%s", text);
   if (text_at (tls, "cipher", text, sizeof text))
-    fprintf (stream, " cipher:%s%s", text,
-             status_is_true (tls, "kernel") ? " (kernel)" : "");
+    fprintf (stream, " cipher:%s", text);
   if (text_at (tls, "key", text, sizeof text))
     fprintf (stream, " key:%s", text);
   if (expires > 0 && gmtime_r (&expires, &utc) &&
       strftime (text, sizeof text, "%Y-%m-%d", &utc))
     fprintf (stream, " expires:%s", text);
   fputc ('\n', stream);
+  if (text_at (tls, "fingerprint", text, sizeof text))
+    fprintf (stream, "    fingerprint:%s\n", text);
+  if (text_at (tls, "peer-fingerprint", text, sizeof text))
+    fprintf (stream, "    peer-fingerprint:%s\n", text);
   if (text_at (strangers, "last", text, sizeof text))
     fprintf (stream, "    strangers:%.0f (the last %s)\n",
              real_in (strangers, "count"), text);

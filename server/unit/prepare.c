@@ -338,6 +338,7 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
   give (&job, config->state, ".checkpoint", false, NULL);
   give (&job, config->state, ".checkpoint.new", false, NULL);
   give (&job, config->state, ".saved", false, NULL);
+  give (&job, config->state, TL_OWN_KEY_SUFFIX, false, NULL);
   lend_directory (&job, config->spool, R_OK | X_OK);
   lend_directory (&job, config->store, R_OK | X_OK);
   lend_directory (&job, config->control, ALL);

@@ -93,6 +93,25 @@ draft_fail_over (struct draft *d, const char *node, const char *options)
             "on %s, run: twinlog failover %s%s", node, d->volume, options);
 }
 
+/* Anybody can show another key, so the administrator has to compare it. */
+bool
+draft_other_key (struct draft *d)
+{
+  const json_t *tls = json_object_get (d->json, "tls");
+  bool here = status_says (tls, "refused", "here");
+  const char *refuser = here ? d->here : d->peer;
+
+  if (!here && !status_says (tls, "refused", "there"))
+    return false;
+  STATUS (d, "%s refuses the key %s, because it has pinned another", refuser,
+          text_in (tls, here ? "refused-fingerprint" : "fingerprint"));
+  ACTION (d,
+          "if the status on %s has the same key, run on %s: twinlog "
+          "forget-peer %s",
+          d->peer, refuser, d->volume);
+  return true;
+}
+
 void
 draft_repair_arbiter (struct draft *d)
 {

@@ -49,6 +49,9 @@ bool draft_quote_kind (struct draft *d, enum tl_finding kind);
 /* For a plain pair: the failover on NODE, with OPTIONS. */
 void draft_fail_over (struct draft *d, const char *node, const char *options);
 
+/* If a pin keeps the nodes apart, say so, and replace the action. */
+bool draft_other_key (struct draft *d);
+
 void draft_repair_arbiter (struct draft *d);
 void draft_split_brain (struct draft *d);
 void draft_wait (struct draft *d);

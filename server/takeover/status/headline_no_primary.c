@@ -86,7 +86,7 @@ alone (struct draft *d)
   else if (d->facts->reads_spool) {
     draft_add_status (d, "the node is reading its spool");
     draft_wait (d);
-  } else if (fails_over_alone (d))
+  } else if (draft_other_key (d) || fails_over_alone (d))
     return;
   else if (d->facts->may_promote)
     promote (d, d->here);

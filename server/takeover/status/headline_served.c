@@ -44,6 +44,8 @@ standby_is_away (struct draft *d)
     return false;
   but (d, HEADLINE_WARNING, "WITHOUT A STANDBY");
   draft_add_since (d, d->node->volume.since_peer);
+  if (draft_other_key (d))
+    return true;
   STATUS (d, "%s %s", d->peer,
           d->facts->peer_stopped ? "has stopped its node" : "does not answer");
   if (d->plain)

@@ -195,22 +195,6 @@ tl_address_loopback (const struct tl_address *address)
 }
 
 bool
-tl_address_private (const struct tl_address *address)
-{
-  struct in6_addr six;
-  const uint8_t *four = six.s6_addr + 12;
-
-  as_six (address, &six);
-  if (tl_address_loopback (address))
-    return true;
-  if (!IN6_IS_ADDR_V4MAPPED (&six))
-    return IN6_IS_ADDR_LINKLOCAL (&six) || (six.s6_addr[0] & 0xfe) == 0xfc;
-  return four[0] == 10 || (four[0] == 172 && (four[1] & 0xf0) == 16) ||
-         (four[0] == 192 && four[1] == 168) ||
-         (four[0] == 169 && four[1] == 254);
-}
-
-bool
 tl_address_many (const struct tl_address *address)
 {
   struct in6_addr six;

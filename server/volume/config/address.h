@@ -40,9 +40,6 @@ bool tl_address_wildcard (const struct tl_address *address);
 /* Of this machine, and for itself alone. */
 bool tl_address_loopback (const struct tl_address *address);
 
-/* Loopback, link-local, or of the private ranges of RFC 1918 and RFC 4193. */
-bool tl_address_private (const struct tl_address *address);
-
 /* A broadcast or multicast address. */
 bool tl_address_many (const struct tl_address *address);
 

@@ -92,9 +92,8 @@ blame (const struct tl_parameters *p, enum tl_key first, enum tl_key last,
 static bool
 tls_fits (const struct tl_tls_config *a, const struct tl_tls_config *b)
 {
-  if (a->mode != TL_TLS_REQUIRE && b->mode != TL_TLS_REQUIRE)
-    return true;
-  return a->mode != TL_TLS_OFF && b->mode != TL_TLS_OFF && !a->psk == !b->psk;
+  return a->mode == b->mode &&
+         (a->mode == TL_TLS_OFF || (a->own == b->own && !a->psk == !b->psk));
 }
 
 static bool

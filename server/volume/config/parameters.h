@@ -61,7 +61,6 @@ enum tl_key {
   TL_KEY_TLS_PSK,
   TL_KEY_TLS_CERTIFICATES,
   TL_KEY_TLS_PEER,
-  TL_KEY_TLS_KERNEL,
   TL_KEYS
 };
 

@@ -137,7 +137,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_COMPRESS] =
         {"compress", "MODE",
          "Compress replication traffic: none, lz4, or auto for a saturated "
-         "link without TLS (auto).",
+         "link without configured keys (auto).",
          .type = TL_TYPE_WORD, .field = FIELD (compress),
          WORDS ([TL_COMPRESS_AUTO] = "auto", [TL_COMPRESS_NONE] = "none",
                 [TL_COMPRESS_LZ4] = "lz4"),
@@ -242,30 +242,24 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
          "Duration of a fault that raises an alert, 1 to 3600 (300).",
          .type = TL_TYPE_SECONDS, .field = FIELD (alert_delay), .least = SECOND,
          .most = 3600 * SECOND, .reload = TL_LIVE, .shown = TL_IF_GIVEN},
-    [TL_KEY_TLS] = {"tls", "off|on|require",
-                    "With on, also accept a peer without TLS (require if keys "
-                    "are configured).",
+    [TL_KEY_TLS] = {"tls", "off|require",
+                    "Authenticate and encrypt the replication link (require).",
                     .type = TL_TYPE_WORD, .field = FIELD (tls.mode),
-                    WORDS ([TL_TLS_OFF] = "off", [TL_TLS_ON] = "on",
-                           [TL_TLS_REQUIRE] = "require"),
+                    WORDS ([TL_TLS_OFF] = "off", [TL_TLS_REQUIRE] = "require"),
                     .reload = TL_WITH_KEYS},
     [TL_KEY_TLS_PSK] = {"tls-psk", "FILE",
-                        "Pre-shared keys of both nodes, from psktool; enables "
-                        "TLS on the replication link.",
+                        "Pre-shared keys of both nodes, from psktool, in place "
+                        "of their own keys.",
                         .type = TL_TYPE_FILE, .field = FIELD (tls.psk),
                         .reload = TL_WITH_KEYS},
     [TL_KEY_TLS_CERTIFICATES] =
         {"tls-certificates", "DIR",
-         "Enable TLS with certificates, named as for nbdkit.",
+         "Certificates, named as for nbdkit, in place of the nodes' own keys.",
          .type = TL_TYPE_DIRECTORY, .field = FIELD (tls.certificates),
          .reload = TL_WITH_KEYS},
     [TL_KEY_TLS_PEER] = {"tls-peer", "NODE",
                          "Name that the peer must authenticate as.",
                          .type = TL_TYPE_NAME, .field = FIELD (tls.peer),
                          .own = true, .reload = TL_WITH_KEYS},
-    [TL_KEY_TLS_KERNEL] = {"tls-kernel", "on|off",
-                           "Use kernel TLS if it is available (on).",
-                           .type = TL_TYPE_SWITCH, .field = FIELD (tls.kernel),
-                           .reload = TL_WITH_KEYS},
 };
 /* NOLINTEND(bugprone-sizeof-expression) */

@@ -218,24 +218,24 @@ check_contradictions (const struct tl_parameters *p, char *error,
 static int
 check_tls (struct tl_parameters *p, char *error, size_t error_size)
 {
-  const struct tl_tls_config *tls = &p->config.tls;
+  struct tl_tls_config *tls = &p->config.tls;
   bool keys = tls->psk || tls->certificates;
   char one[512], two[512];
 
-  if (fill_default (p, TL_KEY_TLS, "%s", keys ? "require" : "off", error,
-                    error_size) == -1 ||
-      fill_default (p, TL_KEY_TLS_KERNEL, "%s", "on", error, error_size) == -1)
+  if (fill_default (p, TL_KEY_TLS, "%s", "require", error, error_size) == -1)
     return -1;
+  tls->typed = !tl_effective (p, TL_KEY_TLS)->standard;
+  tls->own = !keys && tls->mode != TL_TLS_OFF;
   if (tls->psk && tls->certificates)
     return tl_refuse (error, error_size,
                       "%s contradicts %s; leave one of them out",
                       tl_cite (p, TL_KEY_TLS_PSK, one, sizeof one),
                       tl_cite (p, TL_KEY_TLS_CERTIFICATES, two, sizeof two));
-  if (!keys && (tls->mode != TL_TLS_OFF || tls->peer))
+  if (!keys && tls->peer)
     return tl_refuse (
         error, error_size,
         "%s needs keys; give tls-psk=FILE or tls-certificates=DIR",
-        tl_cite (p, tls->peer ? TL_KEY_TLS_PEER : TL_KEY_TLS, one, sizeof one));
+        tl_cite (p, TL_KEY_TLS_PEER, one, sizeof one));
   if (tls->certificates && !tls->peer)
     return tl_refuse (error, error_size,
                       "%s needs the name of the peer; give tls-peer=NODE",

@@ -144,7 +144,7 @@ tl_parse_rdma (struct tl_parameters *p, const char *text, char *space,
 {
   bool on = tl_typed_compare (text, "auto") == 0;
 
-  p->config.rdma = p->config.tls.leaves_socket = on;
+  p->config.rdma = on;
   /* "on" would promise what a fallback to TCP does not keep. */
   return on || (!tl_on_or_off (&on, text) && !on) ? NULL
                                                   : "expected auto or off";

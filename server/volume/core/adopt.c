@@ -45,7 +45,7 @@ view_told (struct tl_core *c, uint8_t type, uint8_t flags,
   if (c->agree.stage != STAGE_IDLE) {
     bool soon = c->agree.kind == KIND_ADOPT || c->agree.kind == KIND_PROVE ||
                 c->agree.kind == KIND_DROP || c->agree.kind == KIND_SPOOL ||
-                c->agree.kind == KIND_RESPOOL;
+                c->agree.kind == KIND_RESPOOL || c->agree.kind == KIND_PIN;
 
     if (c->agree.kind == KIND_PROVE && (flags & TL_PROPOSE) &&
         tl_view_equal (view, &c->record.view))

@@ -95,6 +95,8 @@ agree_not_stored (struct tl_core *c)
     agree_put_off_again (c);
     agree_idle (c);
     next_told (c);
+  } else if (kind == KIND_PIN) {
+    pin_not_stored (c);
   } else if (kind == KIND_PROVE) {
     bool asked = c->agree.peer_takes;
 

@@ -110,10 +110,18 @@ handshake_abort (struct tl_core *c)
 }
 
 void
-conn_up (struct tl_core *c, uint32_t id, bool dialled)
+conn_up (struct tl_core *c, uint32_t id, bool dialled,
+         const struct tl_proof *proof)
 {
   bool busy = c->stopped || c->agree.stage != STAGE_IDLE;
 
+  /* K1: the pin has changed since the shell asked for it. */
+  if (!tl_pin_admits (&c->record.pin, proof)) {
+    close_conn (c, id, NOT_PINNED);
+    if (dialled)
+      conn_ended (c, TL_WARNING, 0, NOT_PINNED);
+    return;
+  }
   if (dialled) {
     c->dialling = false;
     if (busy || c->phase != PHASE_NONE || c->candidate) {

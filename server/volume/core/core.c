@@ -58,8 +58,8 @@ tl_core_new (const struct tl_core_config *config,
   } else {
     memcpy (c->record.volume, c->volume, sizeof c->volume);
     memcpy (c->record.node, c->node, sizeof c->node);
-    c->record.size = config->size;
   }
+  c->record.size = config->size;
   saved_begin (c);
   c->agree.retry_at = NEVER;
   c->backoff = BACKOFF_MIN;
@@ -181,7 +181,11 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
     request (c, event->request);
     break;
   case TL_EV_CONNECTED:
-    conn_up (c, event->connected.id, event->connected.dialled);
+    conn_up (c, event->connected.id, event->connected.dialled,
+             &event->connected.proof);
+    break;
+  case TL_EV_REFUSED:
+    pin_refused (c, event->refused.key, event->refused.by_peer);
     break;
   case TL_EV_CLOSED:
     conn_down (c, event->closed.id, event->closed.reason);

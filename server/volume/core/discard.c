@@ -16,6 +16,9 @@ agree_without_view (struct tl_core *c, enum kind kind)
     memcpy (c->pending.volume, c->volume, sizeof c->volume);
     memcpy (c->pending.node, c->node, sizeof c->node);
     c->pending.size = c->config.size;
+    c->pending.pin = c->record.pin;
+  } else {
+    memset (c->pending.pin.key, 0, sizeof c->pending.pin.key);
   }
   c->pending.peer[0] = '\0';
   c->pending.peer_view = 0;
@@ -61,7 +64,17 @@ run_forget_peer (struct tl_core *c)
 {
   bool member = tl_view_has (&c->record.view, c->record.peer);
 
-  if (c->record.peer[0] == '\0') {
+  /* K4: a member that has lost its key may be needed to confirm this copy.  A
+   * session beside a refusal is one of configured keys, or of tls=off.
+   */
+  if ((member || c->phase != PHASE_NONE) &&
+      pin_refusal (c, c->now) == TL_KEY_REFUSED_HERE) {
+    handshake_abort (c);
+    pin_store (c, "");
+    command_awaits_agreed (c);
+    return;
+  }
+  if (c->record.peer[0] == '\0' && c->record.pin.key[0] == '\0') {
     reply (c, WAIT_RUN, TL_DONE, "no peer is known");
     return;
   }
@@ -89,6 +102,7 @@ run_forget_peer (struct tl_core *c)
 void
 forget_stored (struct tl_core *c)
 {
+  c->pin.refusal = TL_KEY_ACCEPTED;
   say (c, "the peer is forgotten: another may connect");
   reply (c, WAIT_AGREED, TL_DONE, "another peer may connect");
 }

@@ -77,7 +77,9 @@ check_agreement (const struct tl_core *c, const char **broken)
             "G4: a command waits only for an agreement that is in progress");
     return;
   }
-  expect (broken, c->dial == 0 && c->accept == 0,
+  expect (broken,
+          (c->dial == 0 && c->accept == 0) ||
+              (kind == KIND_PIN && !c->candidate),
           "V3: no handshake runs during an agreement");
   expect (broken,
           c->config.arbiter ||

@@ -13,7 +13,7 @@ frame_received (struct tl_core *c, const struct tl_event *event)
   struct tl_view view;
 
   if (f->type == TL_HELLO) {
-    conn_hello (c, id, f, payload, event->frame.identity);
+    conn_hello (c, id, f, payload, &event->frame.proof);
     return;
   }
   if (f->type == TL_BYE) {

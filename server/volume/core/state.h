@@ -25,6 +25,7 @@
 #define RENEWAL (2 * (uint64_t)SECOND) /* of a marked record (W5) */
 #define NEVER UINT64_MAX
 #define REASONS 8u
+#define NOT_PINNED "the other end does not have the pinned key"
 
 #define CHUNK_BLOCKS 32u /* 128 KiB: what one sync-chunk carries at most */
 #define CHUNKS 8u        /* sent and not yet acknowledged, at most ... */
@@ -71,6 +72,7 @@ enum kind {
   KIND_MARK,     /* the same members, with another mark */
   KIND_ADOPT,    /* somebody else's view, told by the peer or the arbiter */
   KIND_FORGET,   /* no view: the record without the peer */
+  KIND_PIN,      /* no view: the record with another pin */
   KIND_DISCARD,  /* no view: a record as of a fresh node */
   KIND_PROVE,    /* no view: the record as it is, before a handover */
   KIND_SPOOL,    /* no view: what the spool holds does not count any more */
@@ -116,6 +118,13 @@ struct chunk {
   uint64_t first;
   uint64_t count;
   bool data; /* not only zeroes */
+};
+
+/* A hello, and the frame that it came in. */
+struct greeting {
+  uint32_t conn;
+  uint64_t session;
+  struct tl_hello hello;
 };
 
 /* The parameters that depend on whether there is an arbiter. */
@@ -239,6 +248,15 @@ struct tl_core {
   bool candidate;         /* accept: a hello came and was answered */
   struct tl_hello caller; /* it */
   uint64_t caller_session;
+
+  struct {
+    struct greeting held[2]; /* of `dial` and `accept`, until it is stored */
+    unsigned n_held;
+    bool in_use;                 /* the peer of the last hello had that key */
+    enum tl_key_refusal refusal; /* the last one, */
+    uint64_t refused_at;
+    char refused[TL_FINGERPRINT_SIZE];
+  } pin;
 
   /* The session. */
   enum phase phase;

@@ -156,7 +156,7 @@ suspended (const struct tl_core *c, struct tl_status *s)
     snprintf (
         s->suspended_reason, sizeof s->suspended_reason,
         "switchover: new requests fail, and requests in flight are draining");
-  else if (c->agree.stage != STAGE_IDLE)
+  else if (c->agree.stage != STAGE_IDLE && !is_pinning (c))
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "view %" PRIu64 " is not agreed yet%s%.180s",
               c->agree.view.number, c->trouble[0] != '\0' ? ": " : "",
@@ -223,6 +223,7 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   memcpy (s->disconnect_reason, c->disconnect_reason,
           sizeof s->disconnect_reason);
   memcpy (s->trouble, c->trouble, sizeof s->trouble);
+  pin_status (c, now, s);
   spool_status (c, now, s);
   migrate_status (c, s);
   sharing_status (c, s);

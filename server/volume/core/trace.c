@@ -175,6 +175,11 @@ tl_trace_event (struct tl_trace *trace, const struct tl_event *event)
     tl_trace_add (trace, "connection %" PRIu32 " %s", event->connected.id,
                   event->connected.dialled ? "dialled" : "accepted");
     break;
+  case TL_EV_REFUSED:
+    tl_trace_add (trace, "a connection with key %.8s is refused %s",
+                  event->refused.key,
+                  event->refused.by_peer ? "there" : "here");
+    break;
   case TL_EV_CLOSED:
     if (event->closed.id)
       tl_trace_add (trace, "connection %" PRIu32 " closed: ", event->closed.id);
@@ -237,6 +242,8 @@ add_record (struct tl_trace *trace, const struct tl_record *record)
     tl_trace_add (trace, ", proposal ");
     add_view (trace, &record->proposal);
   }
+  if (record->pin.key[0])
+    tl_trace_add (trace, ", pin %.8s", record->pin.key);
 }
 
 static void

@@ -175,6 +175,12 @@ tl_view_compare (const struct tl_record *record, const struct tl_view *theirs,
 }
 
 bool
+tl_record_blank (const struct tl_record *record)
+{
+  return record->view.number == 0 && record->proposal.number == 0;
+}
+
+bool
 tl_record_check (const struct tl_record *record, const char *volume,
                  const char *node, uint64_t size, char *error,
                  size_t error_size)
@@ -191,7 +197,7 @@ tl_record_check (const struct tl_record *record, const char *volume,
               record->node, node);
     return false;
   }
-  if (record->size != size) {
+  if (record->size != size && !tl_record_blank (record)) {
     snprintf (error, error_size,
               "the volume was created with size %llu, not %llu: set size= "
               "back, or " TL_SEE_RESIZING,

@@ -5,6 +5,8 @@
 #ifndef TWINLOG_CORE_VIEW_H
 #define TWINLOG_CORE_VIEW_H
 
+#include "pin.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -74,6 +76,7 @@ struct tl_record {
   uint64_t peer_view;      /* id of the last view that the peer is known to
                             * have stored, 0: none */
   char peer[TL_NAME_SIZE]; /* the other node, empty: not met yet */
+  struct tl_pin pin;
   /* Proposals of either node in which nobody will ever act, though the arbiter
    * may stand at one of them: it then counts as `view`.
    */
@@ -151,8 +154,11 @@ enum tl_order tl_view_compare (const struct tl_record *record,
 
 #define TL_SEE_RESIZING "see \"Resizing a volume\" in twinlog-guide(7)"
 
+/* Has nobody begun to create the volume?  Then the record has only a pin. */
+bool tl_record_blank (const struct tl_record *record);
+
 /* Does the record belong to this volume, node and size?  If not, false and
- * one line in ERROR that says what differs.
+ * one line in ERROR that says what differs.  A blank one suits every size.
  */
 bool tl_record_check (const struct tl_record *record, const char *volume,
                       const char *node, uint64_t size, char *error,

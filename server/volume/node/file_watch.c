@@ -96,6 +96,29 @@ look_at_socket (struct tl_look *look)
   look->linked = symlinkat (target, place.dir, place.name) == 0;
 }
 
+/* The next start would make a new key, which the peer refuses. */
+static void
+look_at_key (struct tl_node *node)
+{
+  char why[TL_TROUBLE];
+  int r = tl_own_key_restore (node->look.own_key, node->config.state, why,
+                              sizeof why);
+
+  if (r == -1) {
+    tl_trouble (node, TL_AT_OWN_KEY, "%s", why);
+    return;
+  }
+  tl_trouble_over (node, TL_AT_OWN_KEY, "the node's key is back");
+  if (r == 1) {
+    tl_lock (node);
+    tl_log_add (node, TL_WARNING,
+                "%s" TL_OWN_KEY_SUFFIX " was removed, and has been restored: "
+                "find out what removed it",
+                node->config.state);
+    tl_unlock (node);
+  }
+}
+
 static void
 run (uv_work_t *work)
 {
@@ -106,6 +129,8 @@ run (uv_work_t *work)
   look->state_gone =
       (look->state_expected && is_gone (node->config.state, &file)) ||
       !tl_state_locked (node->config.state, node->state_lock);
+  if (look->own_key && !look->state_gone)
+    look_at_key (node);
   for (unsigned i = 0; i < TL_SEEN; i++)
     if (look->seen[i].path)
       look->seen[i].gone =
@@ -207,6 +232,7 @@ tl_look_begin (struct tl_node *node)
   if (look->busy || node->ending)
     return;
   look->listen = node->listen;
+  look->own_key = node->gate.own;
   look->state_expected = node->persist.any_saved;
   tl_lock (node);
   look->control.bound = node->control_file;

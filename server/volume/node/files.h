@@ -93,6 +93,7 @@ struct tl_look {
   uv_work_t work;
   struct tl_addresses listen;
   unsigned unlistened; /* looks in a row that missed an address of listen= */
+  const struct tl_keys *own_key; /* or NULL */
   bool state_gone;
   bool state_expected; /* there has to be a state file */
   int socket;          /* that of TL_SEEN_SOCKET, as a file; -1 or 0: none */

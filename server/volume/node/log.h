@@ -59,6 +59,7 @@ enum tl_matter {
   TL_AT_LISTEN,  /* this machine lacks an address of listen= */
   TL_AT_KEYS,    /* the connection has other ones than those that count */
   TL_AT_MOVED,   /* ... or other addresses */
+  TL_AT_OWN_KEY, /* its file is gone, and cannot be written */
   TL_AT_EXPIRY,  /* a certificate is not valid, or expires soon */
   TL_AT_HELD,    /* clients wait at a node that has lost the primary role */
   TL_AT_PLAIN,   /* the device of nbd-client would not wait */

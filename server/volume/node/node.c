@@ -223,8 +223,6 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
   r = tl_listener_addresses (config, &node->listen, &node->peer, error,
                              error_size);
   node->n_given = node->peer.n;
-  if (r == 0)
-    r = tl_gate_open (node, error, error_size);
   if (r == 0 && config->limits_latency)
     r = tl_cpu_latency_open (&node->cpu_latency, config->cpu_latency, error,
                              error_size);
@@ -237,6 +235,8 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
 
     /* The store comes last: filling it takes time. */
     r = open_sockets (node, error, error_size);
+    if (r == 0)
+      r = tl_gate_open (node, loaded && loaded->pin.key[0], error, error_size);
     if (r == 0 && loaded)
       r = tl_resize_open (node, &record, error, error_size);
     if (r == 0)
@@ -345,7 +345,6 @@ tl_node_start (struct tl_node *node, char *error, size_t error_size)
   tl_registration_try (&node->registration, &node->config);
   tl_store_keep (node->store);
   ask_for_privileges (node);
-  tl_gate_warn (node);
   tl_look_start (node);
   tl_review (node);
   tl_lock (node);

@@ -11,7 +11,7 @@ tl_resize_open (struct tl_node *node, struct tl_record *record, char *error,
   uint64_t old = record->size;
   char why[1024];
 
-  if (old == config->size)
+  if (old == config->size || tl_record_blank (record))
     return 0;
   if (tl_resize_check (config, record, false, why, sizeof why) == -1 ||
       tl_resize_check_drained (config, record, why, sizeof why) == -1) {

@@ -138,8 +138,10 @@ check_keys (const struct tl_node_config *config, char *error, size_t error_size)
   int r =
       tl_keys_load_valid (&keys, &config->tls, config->node, error, error_size);
 
+  if (r == 0 && config->tls.own)
+    r = tl_own_key_read (&keys, config->state, error, error_size);
   tl_keys_release (keys);
-  return r;
+  return r == -1 ? -1 : 0;
 }
 
 static int

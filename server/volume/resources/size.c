@@ -23,7 +23,8 @@ tl_resize_present (const struct tl_node_config *config)
 
   return config->fence != TL_FENCE_OFF &&
                  tl_state_load (config->state, &record, error, sizeof error) ==
-                     0
+                     0 &&
+                 !tl_record_blank (&record)
              ? record.size
              : config->size;
 }

@@ -48,9 +48,16 @@ int
 tl_spooling_check_name (const struct tl_node_config *config, char *error,
                         size_t error_size)
 {
-  static const char *const ends[] = {
-      "",          ".new",        ".lock",           ".peer",
-      ".peer.new", ".checkpoint", ".checkpoint.new", TL_SAVED_SUFFIX};
+  static const char *const ends[] = {"",
+                                     ".new",
+                                     ".lock",
+                                     ".peer",
+                                     ".peer.new",
+                                     ".checkpoint",
+                                     ".checkpoint.new",
+                                     TL_SAVED_SUFFIX,
+                                     TL_OWN_KEY_SUFFIX,
+                                     TL_OWN_KEY_SUFFIX ".new"};
   struct tl_place spool;
   char why[TL_WHY];
   bool taken;

@@ -2,11 +2,10 @@
  *
  * {"format": "twinlog-state", "version": 1, "checksum": "…", "record": {…}}
  *
- * Version 2 has the field `waived` as well; it is written only where some view
- * is waived, which an earlier release must not overlook.  Version 3 has the
- * field `spool`, and `waived` where there are any; it is written only where a
- * spool counts, which an earlier release would let grow old.  Version 4 has a
- * `mark` in its view or its proposal, and both fields where there are any.
+ * A file has the lowest version that holds its record, so that no release
+ * overlooks a field.  Version 2 adds `waived`, 3 `spool`, and 4 a `mark` in the
+ * view or the proposal.  Version 5 adds `peer-key`, and admits no plain peer
+ * even while that is empty.
  *
  * The checksum is XXH3-64 of the record, printed compact and with sorted keys:
  * a change by hand, or a disk that returned something else, is noticed, while
@@ -31,6 +30,7 @@
 #define VERSION_WAIVED 2
 #define VERSION_SPOOL 3
 #define VERSION_MARK 4
+#define VERSION_PIN 5
 
 #define ID_TEXT 17 /* 16 digits and the NUL */
 
@@ -46,6 +46,9 @@ check_record (const struct tl_record *record)
     return "a name is not valid";
   if (record->peer[0] != '\0' && !tl_name_valid (record->peer))
     return "the peer's name is not valid";
+  if (record->pin.key[0] != '\0' &&
+      (record->pin.plain || !tl_fingerprint_valid (record->pin.key)))
+    return "the peer's key is not valid";
   if (record->size == 0 || record->size % TL_BLOCK != 0 ||
       record->size > INT64_MAX)
     return "the size is not valid";
@@ -149,10 +152,20 @@ add_spool (json_t *json, const struct tl_record *record)
              : json_object_set_new (json, "spool", print_id (record->spool));
 }
 
+static int
+add_pin (json_t *json, const struct tl_pin *pin)
+{
+  return pin->plain
+             ? 0
+             : json_object_set_new (json, "peer-key", json_string (pin->key));
+}
+
 /* The earliest one that has all that RECORD says. */
 static int
 version_of (const struct tl_record *record)
 {
+  if (!record->pin.plain)
+    return VERSION_PIN;
   if (tl_view_marked (&record->view) || tl_view_marked (&record->proposal))
     return VERSION_MARK;
   if (record->spool != 0)
@@ -193,7 +206,8 @@ tl_record_print (const struct tl_record *record, const char **why)
       "incarnation", print_id (record->incarnation), "peer-view",
       print_id (record->peer_view), "peer", record->peer);
   if (json != NULL && add_waived (json, record) == 0 &&
-      add_spool (json, record) == 0 && checksum (json, sum) == 0)
+      add_spool (json, record) == 0 && add_pin (json, &record->pin) == 0 &&
+      checksum (json, sum) == 0)
     file = json_pack ("{s:s, s:i, s:s, s:O}", "format", FORMAT, "version",
                       version_of (record), "checksum", sum, "record", json);
   if (file != NULL)
@@ -290,13 +304,18 @@ parse_later (const json_t *json, json_int_t version, struct tl_record *record)
   const json_t *waived = json_object_get (json, "waived");
   bool spools =
       version == VERSION_SPOOL ||
-      (version == VERSION_MARK && json_object_get (json, "spool") != NULL);
+      (version > VERSION_SPOOL && json_object_get (json, "spool") != NULL);
   bool waives =
       version == VERSION_WAIVED || (version > VERSION_WAIVED && waived != NULL);
+  bool pins = version >= VERSION_PIN;
+  const char *key = pins ? string_in (json, "peer-key") : "";
 
-  if (json_object_size (json) != 10u + waives + spools ||
+  if (json_object_size (json) != 10u + waives + spools + pins || key == NULL ||
+      strlen (key) >= TL_FINGERPRINT_SIZE ||
       (waives && parse_waived (waived, record) == -1))
     return -1;
+  strcpy (record->pin.key, key);
+  record->pin.plain = !pins;
   if (!spools)
     return 0;
   return parse_id (json_object_get (json, "spool"), &record->spool) == -1 ||
@@ -347,7 +366,7 @@ parse_file (const json_t *file, struct tl_record *record)
 
   if (format == NULL || strcmp (format, FORMAT) != 0)
     return "it is not a state file";
-  if (version < VERSION || version > VERSION_MARK)
+  if (version < VERSION || version > VERSION_PIN)
     return "its version is not known to this release";
   if (!json_is_object (json) || told == NULL || json_object_size (file) != 4)
     return "it is incomplete";

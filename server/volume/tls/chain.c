@@ -149,7 +149,7 @@ enum tl_validity
 tl_keys_validity (const struct tl_keys *keys, time_t now, char *text,
                   size_t text_size)
 {
-  if (!keys || !keys->server)
+  if (!keys || !keys->client)
     return TL_KEYS_VALID;
   if (keys->fault)
     snprintf (text, text_size, "tls-certificates=%s/%s: %s", keys->directory,

@@ -1,7 +1,7 @@
 /* The handshake of TLS 1.3, always with a fresh exchange of keys and without
  * tickets or early data; then the dialler's wish, and its echo.  GnuTLS reads
- * no byte beyond the record that it waits for, so that whoever does the records
- * afterwards finds the next one whole in the socket.
+ * no byte beyond the record that it waits for, so that records.c
+ * finds the next one whole in the socket.
  */
 #include "tls/internal.h"
 
@@ -14,19 +14,24 @@
 /* Bytes that the other side may send before it has proved itself. */
 #define STRANGER_MOST 32768u
 
-#define PRIORITY(ciphers)                                                      \
+#define PRIORITY                                                               \
   "SECURE128:%PROFILE_MEDIUM:-VERS-ALL:+VERS-TLS1.3:+ECDHE-PSK:-GROUP-ALL:"    \
-  "+GROUP-X25519:+GROUP-SECP256R1:-CIPHER-ALL:" ciphers
+  "+GROUP-X25519:+GROUP-SECP256R1:-CIPHER-ALL:+AES-128-GCM"
+#define RAW_KEYS ":-CTYPE-ALL:+CTYPE-CLI-RAWPK:+CTYPE-SRV-RAWPK"
+
+#define SAME_KIND                                                              \
+  "both nodes need the same kind of keys; see tls-psk= and tls-certificates="
 
 struct tl_tls *
-tl_tls_new (struct tl_keys *keys, int fd, enum tl_tls_wish wish, unsigned own)
+tl_tls_new (struct tl_keys *keys, int fd, enum tl_tls_wish wish, unsigned own,
+            const struct tl_pin *pin)
 {
   struct tl_tls *tls = calloc (1, sizeof *tls);
 
   if (!tls)
     return NULL;
-  keys->holders++;
-  tls->facts.keys = keys;
+  tls->facts.keys = tl_keys_hold (keys);
+  tls->pin = *pin;
   tls->facts.wish = wish;
   tls->dialled = wish != TL_WISH_NONE;
   tls->fd = fd;
@@ -91,7 +96,25 @@ verify (gnutls_session_t session)
   tls->facts.failure = tl_certificates_verify (tls);
   if (tls->facts.failure)
     return GNUTLS_E_CERTIFICATE_ERROR;
-  tls->facts.peer = tls->facts.keys->peer;
+  tls->facts.proof.node = tls->facts.keys->peer;
+  return 0;
+}
+
+/* Any key passes the handshake.  A refusal comes after it, so that the other
+ * node knows who refuses.
+ */
+static int
+note_key (gnutls_session_t session)
+{
+  struct tl_tls *tls = gnutls_session_get_ptr (session);
+  unsigned n = 0;
+  const gnutls_datum_t *key = gnutls_certificate_get_peers (session, &n);
+
+  if (n != 1 ||
+      gnutls_certificate_type_get2 (session, GNUTLS_CTYPE_PEERS) !=
+          GNUTLS_CRT_RAWPK ||
+      !tl_fingerprint (key, tls->key))
+    return GNUTLS_E_UNSUPPORTED_CERTIFICATE_TYPE;
   return 0;
 }
 
@@ -109,9 +132,11 @@ set_credentials (struct tl_tls *tls)
   if (!tls->dialled)
     gnutls_certificate_server_set_request (tls->session, GNUTLS_CERT_REQUIRE);
   gnutls_certificate_send_x509_rdn_sequence (tls->session, 1);
-  gnutls_session_set_verify_function (tls->session, verify);
+  gnutls_session_set_verify_function (tls->session,
+                                      keys->client ? verify : note_key);
   return gnutls_credentials_set (tls->session, GNUTLS_CRD_CERTIFICATE,
-                                 tls->dialled ? keys->client : keys->server);
+                                 tls->dialled && keys->client ? keys->client
+                                                              : keys->server);
 }
 
 static int
@@ -119,8 +144,10 @@ begin (struct tl_tls *tls)
 {
   unsigned flags =
       tls->dialled ? GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT : GNUTLS_SERVER;
+  bool raw = tl_keys_fingerprint (tls->facts.keys);
   gnutls_session_t session;
-  int r = gnutls_init (&session, flags | GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS);
+  int r = gnutls_init (&session, flags | GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS |
+                                     (raw ? GNUTLS_ENABLE_RAWPK : 0));
 
   if (r < 0)
     return r;
@@ -131,13 +158,8 @@ begin (struct tl_tls *tls)
   gnutls_transport_set_pull_function (session, pull);
   gnutls_handshake_set_timeout (session, 0); /* the caller has a deadline */
   gnutls_handshake_set_max_packet_length (session, STRANGER_MOST);
-  /* The kernel's cipher is agreed only where both nodes offer it. */
-  tls->may_kernel = tls->facts.keys->kernel && tl_kernel_offer (tls->fd);
-  r = gnutls_priority_set_direct (
-      session,
-      tls->may_kernel ? PRIORITY ("+CHACHA20-POLY1305:+AES-128-GCM")
-                      : PRIORITY ("+AES-128-GCM"),
-      NULL);
+  r = gnutls_priority_set_direct (session, raw ? PRIORITY RAW_KEYS : PRIORITY,
+                                  NULL);
   return r < 0 ? r : set_credentials (tls);
 }
 
@@ -149,9 +171,12 @@ shake (struct tl_tls *tls)
   if (r < 0)
     return r;
   if (tls->facts.user && gnutls_kx_get (tls->session) == GNUTLS_KX_ECDHE_PSK)
-    tls->facts.peer = tls->facts.keys->peer;
-  /* However it came to its end, one of both proofs was given. */
-  return tls->facts.peer && !tls->facts.failure
+    tls->facts.proof.node = tls->facts.keys->peer;
+  if (tls->key[0])
+    tls->facts.proof.key = tls->key;
+  tls->facts.refuses = !tl_pin_admits (&tls->pin, &tls->facts.proof);
+  /* However it came to its end, one of the proofs was given. */
+  return (tls->facts.proof.node || tls->facts.proof.key) && !tls->facts.failure
              ? 0
              : GNUTLS_E_INSUFFICIENT_CREDENTIALS;
 }
@@ -159,7 +184,7 @@ shake (struct tl_tls *tls)
 static int
 tell_wish (struct tl_tls *tls)
 {
-  char wish = (char)tls->facts.wish;
+  char wish = tls->facts.refuses ? TL_TLS_OTHER_KEY : (char)tls->facts.wish;
   ssize_t n = gnutls_record_send (tls->session, &wish, 1);
 
   return n < 0 ? (int)n : 0;
@@ -173,25 +198,27 @@ hear_wish (struct tl_tls *tls)
 
   if (n < 0)
     return (int)n;
-  if (n != 1 || (wish[0] != TL_WISH_TALK && wish[0] != TL_WISH_RENEW) ||
-      (tls->dialled && wish[0] != tls->facts.wish))
+  if (n != 1)
     return GNUTLS_E_UNEXPECTED_PACKET;
-  tls->facts.wish = wish[0];
-  return 0;
+  tls->facts.refused = tls->facts.proof.key && wish[0] == TL_TLS_OTHER_KEY;
+  if (!tls->dialled)
+    tls->facts.wish = wish[0] == TL_WISH_RENEW ? TL_WISH_RENEW : TL_WISH_TALK;
+  return tls->facts.refuses || tls->facts.refused || wish[0] == tls->facts.wish
+             ? 0
+             : GNUTLS_E_UNEXPECTED_PACKET;
 }
 
 static int
 finish (struct tl_tls *tls)
 {
-  int kernel = tls->may_kernel ? tl_kernel_take (tls) : 0;
-
-  if (kernel == -1) {
-    tls->facts.failure = "the kernel took only one of both keys";
-    return GNUTLS_E_PUSH_ERROR;
+  if (tls->facts.refuses || tls->facts.refused) {
+    tls->facts.failure = tls->facts.refuses
+                             ? "it does not have the pinned key"
+                             : "it has pinned another key than this node's";
+    return GNUTLS_E_INSUFFICIENT_CREDENTIALS;
   }
   tls->facts.cipher = gnutls_cipher_get_name (gnutls_cipher_get (tls->session));
-  tls->facts.kernel = kernel;
-  return kernel || tl_records_begin (tls) ? 0 : GNUTLS_E_MEMORY_ERROR;
+  return tl_records_begin (tls) ? 0 : GNUTLS_E_MEMORY_ERROR;
 }
 
 static const char *
@@ -204,11 +231,12 @@ explain (struct tl_tls *tls, int error)
       return strerror (tls->error);
     /* fall through */
   case GNUTLS_E_PREMATURE_TERMINATION:
-    return tls->dialled && !tls->taken ? "it does not answer TLS; does it have "
-                                         "tls-psk= or tls-certificates=?"
+    return tls->dialled && !tls->taken ? "it does not answer TLS; " TL_TLS_LACKS
                                        : "it disconnected during the TLS "
                                          "handshake; its status may say why";
   case GNUTLS_E_FATAL_ALERT_RECEIVED:
+    if (tl_keys_fingerprint (tls->facts.keys))
+      return "it refuses the handshake; " SAME_KIND;
     return tls->facts.keys->server
                ? "it refuses the certificate of this node; its status says why"
                : "it refuses the key; tls-psk= must be the same file on both "
@@ -220,6 +248,7 @@ explain (struct tl_tls *tls, int error)
   case GNUTLS_E_INSUFFICIENT_CREDENTIALS:
   case GNUTLS_E_NO_CIPHER_SUITES:
   case GNUTLS_E_UNSUPPORTED_VERSION_PACKET:
+  case GNUTLS_E_UNSUPPORTED_CERTIFICATE_TYPE:
     return "it offers no TLS 1.3 with this node's kind of keys";
   case GNUTLS_E_CERTIFICATE_REQUIRED:
   case GNUTLS_E_NO_CERTIFICATE_FOUND:

@@ -17,8 +17,6 @@ struct tl_date {
 
 struct tl_keys {
   unsigned holders;
-  enum tl_tls_mode mode;
-  bool kernel;
   char node[TL_NAME_SIZE], peer[TL_NAME_SIZE];
 
   /* Of tls-psk=. */
@@ -27,6 +25,10 @@ struct tl_keys {
   unsigned n_own;
   gnutls_psk_client_credentials_t psk_client;
   gnutls_psk_server_credentials_t psk_server;
+
+  /* Of the node's own key, whose credentials are in `server`. */
+  char fingerprint[TL_FINGERPRINT_SIZE];
+  gnutls_datum_t pem;
 
   /* Of tls-certificates=. */
   gnutls_certificate_credentials_t client, server;
@@ -40,12 +42,13 @@ struct tl_tls {
   gnutls_session_t session; /* NULL before the first step */
   int fd;
   bool dialled;
-  unsigned own;     /* the key that it dials with */
-  unsigned steps;   /* of the handshake that are done */
-  size_t taken;     /* bytes that were read in it */
-  int error;        /* errno of the socket in it */
-  bool may_kernel;  /* the socket is ready for keys */
-  char reason[200]; /* room for facts.failure */
+  unsigned own;   /* the key that it dials with */
+  unsigned steps; /* of the handshake that are done */
+  size_t taken;   /* bytes that were read in it */
+  int error;      /* errno of the socket in it */
+  struct tl_pin pin;
+  char key[TL_FINGERPRINT_SIZE]; /* room for facts.proof.key */
+  char reason[200];              /* room for facts.failure */
 
   pthread_mutex_t lock; /* guards the session and `records`; the last lock */
   struct tl_records *records; /* once the peer has proved itself */
@@ -70,15 +73,10 @@ bool tl_chain_judge (struct tl_keys *keys, bool client, const char *file,
 /* What is wrong with the certificate of the other side, or NULL. */
 const char *tl_certificates_verify (const struct tl_tls *tls);
 
-/* Could the kernel do the records of FD?  It is made ready for that. */
-bool tl_kernel_offer (int fd);
+/* The fingerprint of a public key in DER.  False where memory is short. */
+bool tl_fingerprint (const gnutls_datum_t *der, char text[TL_FINGERPRINT_SIZE]);
 
-/* Give it the keys.  1: it does the records; 0: it does not; -1: the socket is
- * of no use any more.
- */
-int tl_kernel_take (struct tl_tls *tls);
-
-/* Have GnuTLS do them.  False where memory is short. */
+/* The handshake is over.  False where memory is short. */
 bool tl_records_begin (struct tl_tls *tls);
 
 #endif

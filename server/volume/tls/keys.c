@@ -153,7 +153,7 @@ tl_keys_load (struct tl_keys **result, const struct tl_tls_config *config,
   struct tl_keys *keys;
 
   *result = NULL;
-  if (config->mode == TL_TLS_OFF)
+  if (config->mode == TL_TLS_OFF || config->own)
     return 0;
   keys = calloc (1, sizeof *keys);
   if (!keys) {
@@ -161,8 +161,6 @@ tl_keys_load (struct tl_keys **result, const struct tl_tls_config *config,
     return -1;
   }
   keys->holders = 1;
-  keys->mode = config->mode;
-  keys->kernel = config->kernel && !config->leaves_socket;
   snprintf (keys->node, sizeof keys->node, "%s", node);
   if (config->peer)
     snprintf (keys->peer, sizeof keys->peer, "%s", config->peer);
@@ -189,18 +187,27 @@ tl_keys_release (struct tl_keys *keys)
     gnutls_certificate_free_credentials (keys->client);
   if (keys->server)
     gnutls_certificate_free_credentials (keys->server);
+  tl_keys_wipe (&keys->pem);
   explicit_bzero (keys, sizeof *keys);
   free (keys);
 }
 
-enum tl_tls_mode
-tl_keys_mode (const struct tl_keys *keys)
+struct tl_keys *
+tl_keys_hold (struct tl_keys *keys)
 {
-  return keys ? keys->mode : TL_TLS_OFF;
+  if (keys)
+    keys->holders++;
+  return keys;
+}
+
+const char *
+tl_keys_fingerprint (const struct tl_keys *keys)
+{
+  return keys && keys->fingerprint[0] ? keys->fingerprint : NULL;
 }
 
 unsigned
 tl_keys_own (const struct tl_keys *keys)
 {
-  return keys->client ? 1 : keys->n_own;
+  return keys->server ? 1 : keys->n_own;
 }

@@ -6,21 +6,13 @@
 #ifndef TWINLOG_TLS_H
 #define TWINLOG_TLS_H
 
+#include "core/pin.h"
+
 #include <stddef.h>
 #include <sys/socket.h>
 #include <time.h>
 
-enum tl_tls_mode {
-  TL_TLS_OFF,
-  TL_TLS_ON, /* a peer without it is let in, too */
-  TL_TLS_REQUIRE
-};
-
-static inline const char *
-tl_tls_mode_name (enum tl_tls_mode mode)
-{
-  return mode == TL_TLS_OFF ? "off" : mode == TL_TLS_ON ? "on" : "require";
-}
+enum tl_tls_mode { TL_TLS_OFF, TL_TLS_REQUIRE };
 
 /* The parameters whose names begin with tls. */
 struct tl_tls_config {
@@ -28,8 +20,8 @@ struct tl_tls_config {
   const char *psk;          /* absolute path of a file, or */
   const char *certificates; /* of a directory */
   const char *peer;         /* NULL: the other node in the file of psk */
-  bool kernel;              /* it may do the records ... */
-  bool leaves_socket;       /* unless they may travel by RDMA */
+  bool own;                 /* neither is given: the node uses its own key */
+  bool typed;               /* so no volume admits a plain peer */
 };
 
 /* ---- Keys ---- */
@@ -37,7 +29,8 @@ struct tl_tls_config {
 /* They never change.  Each connection holds those that it began with. */
 struct tl_keys;
 
-/* Read those of NODE; NULL with TL_TLS_OFF.  0, or -1 with one line in ERROR.
+/* Read the configured ones of NODE; NULL if none are in use.  0, or -1 with one
+ * line in ERROR.
  */
 int tl_keys_load (struct tl_keys **keys, const struct tl_tls_config *config,
                   const char *node, char *error, size_t error_size);
@@ -50,11 +43,30 @@ int tl_keys_load_valid (struct tl_keys **keys,
                         const struct tl_tls_config *config, const char *node,
                         char *error, size_t error_size);
 
-/* These four take NULL.  What was loaded is let go by one thread, the same
+#define TL_OWN_KEY_SUFFIX ".key" /* of state= */
+
+/* Read the node's own key, beside the state file STATE.  1: there is none.  0,
+ * or -1 with one line in ERROR, like the next two.
+ */
+int tl_own_key_read (struct tl_keys **keys, const char *state, char *error,
+                     size_t error_size);
+
+/* Make one, which is durable before anybody can pin it. */
+int tl_own_key_make (struct tl_keys **keys, const char *state, char *error,
+                     size_t error_size);
+
+/* Write it again if its file is gone, and then return 1.  Any thread. */
+int tl_own_key_restore (const struct tl_keys *keys, const char *state,
+                        char *error, size_t error_size);
+
+/* These five take NULL.  What was loaded is let go by one thread, the same
  * that makes and frees connections.
  */
 void tl_keys_release (struct tl_keys *keys);
-enum tl_tls_mode tl_keys_mode (const struct tl_keys *keys);
+struct tl_keys *tl_keys_hold (struct tl_keys *keys);
+
+/* Of the node's own key; NULL for configured keys. */
+const char *tl_keys_fingerprint (const struct tl_keys *keys);
 
 /* When the first certificate of this node's chain expires; 0: never. */
 time_t tl_keys_expiry (const struct tl_keys *keys);
@@ -74,9 +86,11 @@ unsigned tl_keys_own (const struct tl_keys *keys);
 
 /* The first byte that a dialler sends; no frame begins with it. */
 #define TL_TLS_FIRST 0x16
+#define TL_TLS_LACKS "does it have tls=off, or an earlier release?"
 
 /* What the dialler wants: its first byte after the handshake.  The other node
- * sends it back, so that both know that they were let in.
+ * sends it back, so that both know that they were let in.  A node that has
+ * pinned another key sends TL_TLS_OTHER_KEY instead.
  */
 enum tl_tls_wish {
   TL_WISH_NONE,        /* of who has accepted, until it is told */
@@ -84,15 +98,17 @@ enum tl_tls_wish {
   TL_WISH_RENEW = 'R', /* nothing follows: the other is to connect anew */
 };
 
+#define TL_TLS_OTHER_KEY 'K'
+
 enum tl_tls_step { TL_TLS_DONE, TL_TLS_READS, TL_TLS_WRITES, TL_TLS_FAILED };
 
 struct tl_tls;
 
 /* On the socket FD, which stays the caller's.  A dialler has a WISH, and takes
- * the key OWN, 0 being the newest.  NULL where memory is short.
+ * the key OWN, 0 being the newest.  PIN is copied.  NULL where memory is short.
  */
 struct tl_tls *tl_tls_new (struct tl_keys *keys, int fd, enum tl_tls_wish wish,
-                           unsigned own);
+                           unsigned own, const struct tl_pin *pin);
 void tl_tls_free (struct tl_tls *tls);
 
 /* Go on as far as that goes without waiting.  It may compute for as long as a
@@ -104,16 +120,16 @@ enum tl_tls_step tl_tls_shake (struct tl_tls *tls);
 struct tl_tls_facts {
   const char *failure; /* no byte of it is the other side's */
   struct tl_keys *keys;
-  const char *peer;   /* the node that has proved itself */
-  const char *user;   /* whose key of tls-psk= is in use, or NULL */
-  const char *cipher; /* its name */
+  struct tl_proof proof; /* of the other side */
+  bool refuses, refused; /* its key here, and this node's key there */
+  const char *user;      /* whose key of tls-psk= is in use, or NULL */
+  const char *cipher;    /* its name */
   enum tl_tls_wish wish;
-  bool kernel; /* the socket takes and gives plain bytes */
 };
 
 const struct tl_tls_facts *tl_tls_facts (const struct tl_tls *tls);
 
-/* ---- Records, where the kernel does not do them ---- */
+/* ---- Records ---- */
 
 /* One thread may send while another one receives. */
 

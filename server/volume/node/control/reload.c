@@ -204,7 +204,8 @@ keep_spool_name (struct tl_reload *reload, char *error, size_t error_size)
 static void
 read_all (uv_work_t *work)
 {
-  struct tl_reload *reload = &((struct tl_node *)work->data)->reload;
+  struct tl_node *node = work->data;
+  struct tl_reload *reload = &node->reload;
   const struct tl_node_config *before = &reload->before;
   struct tl_node_config *config = &reload->reading->config;
   char error[sizeof reload->text];
@@ -219,6 +220,9 @@ read_all (uv_work_t *work)
   reload->failed =
       read_addresses (reload, error, sizeof error) == -1 ||
       keep_spool_name (reload, error, sizeof error) == -1 ||
+      (config->tls.own && !node->gate.own &&
+       tl_gate_own_key (before->state, &reload->keys, error, sizeof error) ==
+           -1) ||
       (config->arbiter && tl_text_differs (config->arbiter, before->arbiter) &&
        tl_arbiter_check (config, &reload->change, error, sizeof error) == -1);
   if (reload->failed)

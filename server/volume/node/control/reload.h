@@ -43,13 +43,13 @@ struct tl_reload {
   int64_t arbiter_read_at;    /* read_at of the arbiter in use; 0: the start */
 
   /* (lock) */
-  uint64_t token;   /* of who waits for it; 0: none is under way */
-  uint64_t command; /* the token of its command to the core */
-  bool had_tls;     /* before this reload */
-  bool taken;       /* TL_DO_RELOAD has come ... */
-  bool due;         /* ... and node->config lacks it */
-  bool applied;     /* (loop) the sockets and the keys have followed */
-  bool replied;     /* by the core, with these: */
+  uint64_t token;        /* of who waits for it; 0: none is under way */
+  uint64_t command;      /* the token of its command to the core */
+  bool had_tls, had_own; /* before this reload */
+  bool taken;            /* TL_DO_RELOAD has come ... */
+  bool due;              /* ... and node->config lacks it */
+  bool applied;          /* (loop) the sockets and the keys have followed */
+  bool replied;          /* by the core, with these: */
   int status;
   char reply[TL_CONTROL_TEXT / 2];
   /* The arbiter's parameters: those that the core has staged, and those that it

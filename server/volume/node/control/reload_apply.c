@@ -79,8 +79,9 @@ apply (struct tl_node *node)
   if (!before->notify && !node->notify.busy)
     tl_core_status (node->core, tl_now (), &node->notify.told);
   tl_unlock (node);
-  reload->had_tls = tl_keys_mode (node->gate.keys) != TL_TLS_OFF;
-  tl_renew_keys (node, reload->keys);
+  reload->had_tls = node->gate.keys;
+  reload->had_own = tl_keys_fingerprint (node->gate.keys);
+  tl_renew_keys (node, reload->keys, &reload->reading->config.tls);
   reload->keys = NULL;
 }
 
@@ -90,15 +91,16 @@ report (struct tl_node *node, char *text, size_t size)
 {
   const struct tl_reload *reload = &node->reload;
   const struct tl_node_config *config = &reload->reading->config;
-  enum tl_tls_mode mode = tl_keys_mode (node->gate.keys);
-  char took[TL_CONFIG_NAMES], keys[48] = "";
+  const char *keys = "";
+  char took[TL_CONFIG_NAMES];
 
   tl_config_differences (&reload->before, config, took);
-  if (mode != TL_TLS_OFF)
-    snprintf (keys, sizeof keys, "; the keys were read (tls=%s)",
-              tl_tls_mode_name (mode));
+  if (config->tls.own)
+    keys = reload->had_own ? "" : "; the node now uses its own key";
+  else if (config->tls.mode != TL_TLS_OFF)
+    keys = "; the keys were read";
   else if (reload->had_tls)
-    strcpy (keys, "; TLS is now off");
+    keys = "; TLS is off from the next connection";
   snprintf (text, size, "reloaded%s%s%s%s%s%s%s",
             took[0]                       ? "; changed "
             : keys[0] || reload->reply[0] ? ""

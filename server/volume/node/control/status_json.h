@@ -30,8 +30,9 @@ struct tl_status_more {
   const char *rdma_device; /* NULL: the link does not use RDMA */
   const char *rdma_reason;
   uint64_t rdma_fallbacks;
-  enum tl_tls_mode tls_mode;
-  time_t tls_expiry; /* of the node's chain of certificates; 0: none */
+  bool has_keys, admits_plain;
+  const char *fingerprint; /* NULL unless the node uses its own key */
+  time_t tls_expiry;       /* of the node's chain of certificates; 0: none */
   const struct tl_tls_facts *tls; /* of the connection, or NULL */
   uint64_t strangers;
   const char *last_stranger;

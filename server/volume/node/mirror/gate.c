@@ -22,10 +22,68 @@
 #define CREDIT 1000000
 
 int
-tl_gate_open (struct tl_node *node, char *error, size_t error_size)
+tl_gate_own_key (const char *state, struct tl_keys **keys, char *error,
+                 size_t error_size)
 {
-  return tl_keys_load (&node->gate.keys, &node->config.tls, node->config.node,
-                       error, error_size);
+  int r = tl_own_key_read (keys, state, error, error_size);
+
+  return r == 1 && tl_own_key_make (keys, state, error, error_size) == -1 ? -1
+                                                                          : r;
+}
+
+void
+tl_gate_use (struct tl_gate *gate, struct tl_keys *keys,
+             const struct tl_tls_config *config)
+{
+  if (config->own && !gate->own)
+    gate->own = keys;
+  tl_keys_release (gate->keys);
+  gate->keys = config->own ? tl_keys_hold (gate->own) : keys;
+  gate->strict = config->typed || !config->own;
+}
+
+int
+tl_gate_open (struct tl_node *node, bool pinned, char *error, size_t error_size)
+{
+  const struct tl_node_config *config = &node->config;
+  struct tl_keys *keys;
+  int r =
+      config->tls.own
+          ? tl_gate_own_key (config->state, &keys, error, error_size)
+          : tl_keys_load (&keys, &config->tls, config->node, error, error_size);
+
+  if (r == -1)
+    return -1;
+  tl_gate_use (&node->gate, keys, &config->tls);
+  if (r == 1 && pinned) {
+    tl_lock (node);
+    tl_log_add (node, TL_WARNING,
+                "%s" TL_OWN_KEY_SUFFIX " was missing, so this node has a new "
+                "key: run twinlog forget-peer %s on the peer",
+                config->state, config->volume);
+    tl_unlock (node);
+  }
+  return 0;
+}
+
+bool
+tl_gate_admits_plain (const struct tl_node *node)
+{
+  return !node->gate.keys ||
+         (!node->gate.strict &&
+          tl_pin_admits (tl_core_pin (node->core),
+                         &(struct tl_proof){.plain = true}));
+}
+
+static bool
+admits_plain (struct tl_node *node)
+{
+  bool admits;
+
+  tl_lock (node);
+  admits = tl_gate_admits_plain (node);
+  tl_unlock (node);
+  return admits;
 }
 
 void
@@ -39,30 +97,7 @@ tl_gate_close (struct tl_node *node)
     sem_destroy (&gate->go);
   }
   tl_keys_release (gate->keys);
-}
-
-void
-tl_gate_warn (struct tl_node *node)
-{
-  char text[TL_ADDRESS_TEXT];
-  unsigned i = 0;
-
-  while (i < node->n_given && tl_address_private (&node->peer.at[i]))
-    i++;
-  tl_lock (node);
-  if (tl_keys_mode (node->gate.keys) == TL_TLS_ON)
-    tl_log_add (node, TL_WARNING,
-                "warning: tls=on accepts an unauthenticated peer: remove "
-                "that setting once both nodes have their keys");
-  else if (!node->gate.keys && i < node->n_given) {
-    tl_address_format (&node->peer.at[i], text);
-    tl_log_add (
-        node, TL_WARNING,
-        "warning: peer=%s is not a private address, and the replication link "
-        "is unencrypted: give tls-psk=FILE, see twinlog-security(7)",
-        text);
-  }
-  tl_unlock (node);
+  tl_keys_release (gate->own);
 }
 
 /* ---- Turned away ---- */
@@ -140,12 +175,26 @@ proved (struct tl_conn *conn)
     gate->attempt = 0;
   else
     gate->spent -= HANDSHAKE_COSTS;
-  conn->identity = facts->peer;
-  conn->encrypts = !facts->kernel;
   if (conn->renews || facts->wish == TL_WISH_RENEW)
     tl_renew_proved (conn);
   else
     tl_conn_up (conn);
+}
+
+static void
+failed (struct tl_conn *conn)
+{
+  const struct tl_tls_facts *facts = tl_tls_facts (conn->tls);
+  struct tl_event event = {
+      .type = TL_EV_REFUSED,
+      .refused = {.key = facts->proof.key, .by_peer = facts->refused}};
+
+  if (facts->refuses || facts->refused) {
+    tl_lock (conn->node);
+    tl_step (conn->node, &event);
+    tl_send_and_unlock (conn->node);
+  }
+  refuse (conn, facts->failure);
 }
 
 static void *
@@ -206,7 +255,7 @@ tl_gate_turn (struct tl_node *node)
     if (gate->step == TL_TLS_DONE)
       proved (conn);
     else if (gate->step == TL_TLS_FAILED)
-      refuse (conn, tl_tls_facts (conn->tls)->failure);
+      failed (conn);
     else
       tl_conn_watch (conn, gate->step == TL_TLS_READS ? EPOLLIN : EPOLLOUT);
   }
@@ -217,14 +266,18 @@ static bool
 begin (struct tl_conn *conn, enum tl_tls_wish wish, unsigned own)
 {
   struct tl_gate *gate = &conn->node->gate;
+  struct tl_pin pin;
 
+  tl_lock (conn->node);
+  pin = *tl_core_pin (conn->node->core);
+  tl_unlock (conn->node);
   if (!gate->has_thread && sem_init (&gate->go, 0, 0) == 0 &&
       pthread_create (&gate->thread, NULL, work, conn->node) == 0) {
     pthread_setname_np (gate->thread, "twinlog-gate");
     gate->has_thread = true;
   }
   if (gate->has_thread)
-    conn->tls = tl_tls_new (gate->keys, conn->transport.fd, wish, own);
+    conn->tls = tl_tls_new (gate->keys, conn->transport.fd, wish, own, &pin);
   if (!conn->tls)
     refuse (conn, "no memory is left for TLS");
   return conn->tls;
@@ -243,9 +296,8 @@ hear (struct tl_conn *conn)
     return false;
   if (n != 1)
     refuse (conn, "it disconnected without sending data");
-  else if (first != TL_TLS_FIRST && tl_keys_mode (gate->keys) == TL_TLS_REQUIRE)
-    refuse (conn,
-            "it does not use TLS; does it have tls-psk= or tls-certificates=?");
+  else if (first != TL_TLS_FIRST && !admits_plain (conn->node))
+    refuse (conn, "it does not use TLS; " TL_TLS_LACKS);
   else if (first != TL_TLS_FIRST || !gate->keys)
     tl_conn_up (conn);
   else if (gate->spent >= now + CREDIT)
@@ -293,8 +345,8 @@ tl_gate_enter (struct tl_conn *conn)
 {
   struct tl_gate *gate = &conn->node->gate;
   unsigned keys = gate->keys ? tl_keys_own (gate->keys) : 0;
-  bool plain = tl_keys_mode (gate->keys) == TL_TLS_ON && !conn->renews;
-  /* Each key in turn, and then, with tls=on, none. */
+  bool plain = !conn->renews && admits_plain (conn->node);
+  /* Each key in turn, and then none, if the peer may still lack one. */
   unsigned own = keys && conn->dialled ? gate->attempt % (keys + plain) : 0;
 
   if (conn->renews && !keys) {

@@ -1,5 +1,5 @@
-/* Who is let in at the mirror port.  Without TLS the address of peer= is all
- * the proof.  With it a connection waits at the gate until the other side has
+/* Who is let in at the mirror port.  With tls=off the address of peer= is all
+ * the proof.  Otherwise a connection waits at the gate until the other side has
  * proved itself: the core has not heard of it, and it has no buffers.
  *
  * All of it on the loop thread, lock not held.
@@ -18,7 +18,9 @@ struct tl_conn;
 struct tl_node;
 
 struct tl_gate {
-  struct tl_keys *keys; /* NULL: no TLS */
+  struct tl_keys *keys; /* in use; NULL: tls=off */
+  struct tl_keys *own;  /* the node's own key, from its first use to the end */
+  bool strict;          /* no plain peer, even if the pin would admit one */
   struct tl_strangers strangers;
   unsigned attempt; /* dials that failed in a row: the next takes another key */
   uint64_t spent;   /* time, until when strangers have had their handshakes */
@@ -38,18 +40,33 @@ struct tl_gate {
   uint64_t renewed;  /* time when the last connection was replaced */
 };
 
-/* Read the keys; the loop does not run yet.  0, or -1 with one line in ERROR.
+/* Read the keys.  The state file is locked, and the loop does not run yet.  If
+ * the file has a pin, the peer has probably PINNED this node too.  0, or -1
+ * with one line in ERROR.
  */
-int tl_gate_open (struct tl_node *node, char *error, size_t error_size);
+int tl_gate_open (struct tl_node *node, bool pinned, char *error,
+                  size_t error_size);
+
+/* Read or make the node's own key.  The result is the same, but 1 if it was
+ * made.  Any thread.
+ */
+int tl_gate_own_key (const char *state, struct tl_keys **keys, char *error,
+                     size_t error_size);
+
+/* Use KEYS, which are taken over, with CONFIG.  NULL may stand for the own key
+ * once that was used.
+ */
+void tl_gate_use (struct tl_gate *gate, struct tl_keys *keys,
+                  const struct tl_tls_config *config);
+
+/* Would a plain connection be let in?  Lock held. */
+bool tl_gate_admits_plain (const struct tl_node *node);
 
 /* The loop has ended, or never ran. */
 void tl_gate_close (struct tl_node *node);
 
 /* Take the step that was computed, and begin the next. */
 void tl_gate_turn (struct tl_node *node);
-
-/* Warn where anybody may get in. */
-void tl_gate_warn (struct tl_node *node);
 
 /* CONN was dialled or accepted.  It comes up, now or later, or it ends. */
 void tl_gate_enter (struct tl_conn *conn);
@@ -63,8 +80,9 @@ void tl_gate_stranger (struct tl_node *node, const struct tl_address *address,
 
 /* ---- New keys or addresses for a pair that runs: renew.c ---- */
 
-/* KEYS, which are taken over, count from now on. */
-void tl_renew_keys (struct tl_node *node, struct tl_keys *keys);
+/* tl_gate_use for a node that runs. */
+void tl_renew_keys (struct tl_node *node, struct tl_keys *keys,
+                    const struct tl_tls_config *config);
 
 /* listen= may have changed, and PEER is peer= from now on, unless it is NULL.
  */

@@ -336,7 +336,7 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
   if (batch.compress)
     compress_batch (conn, &batch);
   message.msg_iovlen = (size_t)fill_iovecs (&batch, iovecs);
-  if (conn->encrypts)
+  if (conn->tls)
     n = tl_tls_send (conn->tls, &message, tl_transport_send, &conn->transport);
   else
     n = tl_transport_lend (&conn->transport, &message, batch.lent);

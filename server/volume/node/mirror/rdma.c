@@ -154,8 +154,6 @@ begin (struct tl_node *node, struct tl_conn *conn)
     tl_random_bytes (rdma->token, TL_VERBS_TOKEN);
   if (!node->config.rdma)
     reason = off;
-  else if (conn->tls && !conn->encrypts)
-    reason = "the connection uses kernel TLS until it is renewed";
   else if (!watch (node) ||
            !(rdma->verbs = tl_verbs_start (conn->transport.fd,
                                            rdma->known ? rdma->offer.port : 0,

@@ -130,10 +130,12 @@ tl_renew_look (struct tl_node *node)
   stale = conn && gate->keys &&
           !(conn->tls && tl_tls_facts (conn->tls)->keys == gate->keys);
   if (stale)
-    tl_trouble (node, TL_AT_KEYS,
-                "the connection %s until the peer accepts this node's keys: "
-                "run twinlog reload there",
-                conn->tls ? "keeps its earlier keys" : "stays unencrypted");
+    tl_trouble (node, TL_AT_KEYS, "the connection %s",
+                conn->tls
+                    ? "keeps its earlier keys until the peer accepts this "
+                      "node's keys: run twinlog reload there"
+                    : "stays unencrypted until the peer uses TLS: finish "
+                      "its upgrade, or run twinlog reload there");
   else
     tl_trouble_over (node, TL_AT_KEYS, "no connection has earlier keys");
   if (!conn || !(stale || conn->moved || gate->asked == conn->id) ||
@@ -147,13 +149,12 @@ tl_renew_look (struct tl_node *node)
 }
 
 void
-tl_renew_keys (struct tl_node *node, struct tl_keys *keys)
+tl_renew_keys (struct tl_node *node, struct tl_keys *keys,
+               const struct tl_tls_config *config)
 {
-  tl_keys_release (node->gate.keys);
-  node->gate.keys = keys;
+  tl_gate_use (&node->gate, keys, config);
   node->gate.attempt = 0;
   node->gate.renew_at = 0;
-  tl_gate_warn (node);
   if (!node->ending)
     tl_renew_look (node);
 }

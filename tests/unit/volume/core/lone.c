@@ -87,7 +87,7 @@ lone_give (struct lone *l, struct tl_frame frame, const void *payload)
                            .frame = {.id = l->conn,
                                      .frame = &frame,
                                      .payload = payload,
-                                     .identity = l->identity}};
+                                     .proof.node = l->identity}};
 
   lone_step (l, &event);
 }

@@ -34,7 +34,8 @@ meet (const char *answerer)
     ck_assert_msg (tl_keys_load (&keys, &config, i ? answerer : "a", error,
                                  sizeof error) == 0,
                    "%s", error);
-    ends[i] = tl_tls_new (keys, fds[i], i ? TL_WISH_NONE : TL_WISH_TALK, 0);
+    ends[i] = tl_tls_new (keys, fds[i], i ? TL_WISH_NONE : TL_WISH_TALK, 0,
+                          &(struct tl_pin){});
     tl_keys_release (keys);
   }
   for (unsigned i = 0; i < 10; i++)
@@ -116,8 +117,8 @@ carry (void)
 START_TEST (every_byte_once)
 {
   ck_assert (meet ("b"));
-  ck_assert_str_eq (tl_tls_facts (ends[0])->peer, "b");
-  ck_assert_str_eq (tl_tls_facts (ends[1])->peer, "a");
+  ck_assert_str_eq (tl_tls_facts (ends[0])->proof.node, "b");
+  ck_assert_str_eq (tl_tls_facts (ends[1])->proof.node, "a");
   carry ();
   part ();
 }

@@ -38,24 +38,4 @@ START_TEST (once_a_minute)
 }
 END_TEST
 
-START_TEST (private_ranges)
-{
-  static const char *const hosts[][2] = {
-      /* outside, inside */
-      {"11.0.0.1", "10.255.0.1"},         {"172.15.0.1", "172.16.0.1"},
-      {"172.32.0.1", "172.31.0.1"},       {"192.169.0.1", "192.168.0.1"},
-      {"169.253.0.1", "169.254.0.1"},     {"128.0.0.1", "127.0.0.2"},
-      {"[2001:db8::a00:1]", "[fd00::1]"}, {"[fe00::1]", "[fe80::1%lo]"},
-      {"[::ffff:192.0.2.1]", "[::1]"}};
-
-  for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++)
-    for (unsigned inside = 0; inside < 2; inside++) {
-      struct tl_address address = address_of (hosts[i][inside], 1);
-
-      ck_assert_msg (tl_address_private (&address) == inside, "%s",
-                     hosts[i][inside]);
-    }
-}
-END_TEST
-
-UNIT_MAIN ("strangers", once_a_minute, private_ranges)
+UNIT_MAIN ("strangers", once_a_minute)
