@@ -137,6 +137,8 @@ const struct command daily_commands[] = {
                     {OPTION_TIMEOUT, .most = 86400,
                      .help = "seconds for each wait (default: 600)"},
                     {OPTION_GUID, .help = "refuse any other pool of that name"},
+                    {OPTION_FINGERPRINT,
+                     .help = "refuse any other key of the first machine"},
                     {OPTION_HOSTS,
                      .help = "how the first machine resolves NFS clients"},
                     SEARCH_OPTION},

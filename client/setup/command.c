@@ -74,6 +74,7 @@ take_arguments (struct setup_job *job, const struct arguments *arguments)
   job->node = arguments->value[OPTION_NODE];
   job->address = arguments->value[OPTION_ADDRESS];
   job->hosts = arguments->value[OPTION_HOSTS];
+  job->fingerprint = arguments->value[OPTION_FINGERPRINT];
   job->search = arguments->value[OPTION_SEARCH];
   job->nfs = given[OPTION_NFS];
   job->undo = given[OPTION_UNDO];
@@ -98,6 +99,9 @@ take_arguments (struct setup_job *job, const struct arguments *arguments)
     GIVE_UP (TL_USAGE,
              "--node %s: a name has 1 to 63 letters, digits, '.', '_' or '-'",
              job->node);
+  if (job->fingerprint && !tl_fingerprint_valid (job->fingerprint))
+    GIVE_UP (TL_USAGE, "--fingerprint: expected the 44 characters that twinlog "
+                       "status shows on the other machine");
   job->guid = guid ? strtoull (guid, NULL, 10) : 0;
   if (guid && (!job->guid || guid[strspn (guid, "0123456789")]))
     GIVE_UP (TL_USAGE,
@@ -173,6 +177,7 @@ await_node (struct setup_job *job, enum tl_setup_step step)
   for (; tl_setup_next (&job->facts) == step; setup_look_at_node (job)) {
     bool late = clock_milliseconds () >= end;
 
+    setup_require_pin (job);
     if (late && brief) {
       puts ("Run twinlog setup on the other machine, and then this again.");
       exit (command_written ());

@@ -145,6 +145,7 @@ lines_print_command (const struct setup_job *job)
   if (job->search)
     setup_print_word (" --search ", job->search);
   printf (peer[0] ? " --node %s" : " name=%s", peer[0] ? peer : job->volume);
+  setup_print_fingerprint (job);
   if (job->hosts)
     setup_print_word (" \\\n    --hosts ", job->hosts);
   for (unsigned i = 0; peer[0] && i < job->lines.n; i++) {

@@ -45,7 +45,7 @@ struct setup_lines {
 
 struct setup_job {
   /* The command line. */
-  const char *pool, *peer, *node, *address, *search;
+  const char *pool, *peer, *node, *address, *search, *fingerprint;
   const char *hosts; /* or, with the pool, the value for the peer */
   bool nfs, yes, dry_run, no_wait, undo, fenced;
   uint64_t guid;   /* of the pool; 0 until it is given or found */
@@ -243,6 +243,19 @@ void setup_name_hazards (struct setup_job *job, unsigned changes);
 /* ---- risks.c: after setup_name_hazards ---- */
 
 void setup_name_risks (const struct setup_job *job);
+
+/* ---- pin.c ---- */
+
+/* The option that names this node's key, if it has its own. */
+void setup_print_fingerprint (const struct setup_job *job);
+
+/* Store FINGERPRINT for a node that does not run, and has no volume yet. */
+void setup_pin (struct setup_job *job);
+
+/* Exits if the node has pinned another key than FINGERPRINT.  Says once if a
+ * pin keeps the nodes apart.
+ */
+void setup_require_pin (const struct setup_job *job);
 
 /* ---- steps.c ---- */
 

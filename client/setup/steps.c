@@ -216,6 +216,8 @@ setup_take_step (struct setup_job *job, enum tl_setup_step step)
     stop_for_correction (job);
   else if (!job->facts.file && !job->facts.pending)
     setup_write_pending (job);
+  if (step == TL_SETUP_UNITS)
+    setup_pin (job);
   if (step == TL_SETUP_ADD)
     setup_create_nfs_dataset (job, false);
   setup_show_step (job, "+ ", step);

@@ -71,6 +71,7 @@ setup_conclude (const struct setup_job *job)
   bool waits = is_peers_turn (job), ready;
   json_t *verdict;
 
+  setup_require_pin (job);
   if (waits)
     name_peers_turn (job);
   if (waits && job->no_wait)
@@ -80,6 +81,7 @@ setup_conclude (const struct setup_job *job)
                          WAKE_PATIENCE),
           waits = is_peers_turn (job)) {
     now = clock_milliseconds ();
+    setup_require_pin (job);
     if (waits && job->no_wait) { /* a passing finding had hidden it */
       name_peers_turn (job);
       return TL_DONE;
