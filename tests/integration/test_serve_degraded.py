@@ -63,11 +63,17 @@ with open('{ETAB}.new', 'w') as new:
 if os.system('cmp -s {ETAB}.new {ETAB}'):
     os.rename('{ETAB}.new', '{ETAB}')
 sys.exit(status)'''
-SILENT = """import socket, time
+# It answers with the code in /run/rcode, and is silent without that file.
+NAME_SERVER = """import os, socket
 server = socket.socket(type=socket.SOCK_DGRAM)
 server.bind(('127.0.0.1', 53))
 print(flush=True)
-time.sleep(600)"""
+while True:
+    query, sender = server.recvfrom(512)
+    if os.path.exists('/run/rcode'):
+        flags = bytes((0x81, 0x80 | int(open('/run/rcode').read() or 2)))
+        server.sendto(query[:2] + flags + query[4:], sender)"""
+SERVFAIL, NXDOMAIN = '2', '3'
 
 
 def start(server):
@@ -249,22 +255,30 @@ def test_state_while_serving():
     pair.wait_for(lambda: server.has(f'{STATE}/statd/sm'), 'it returns', WAIT)
 
 
-def test_silent_name_server():
+def with_guest(network):
     server = with_exportfs()
     sh(server, """cd /etc; rm -f resolv.conf
         echo 192.0.2.7 guest >hosts; echo hosts: files dns >nsswitch.conf
         echo nameserver 127.0.0.1 >resolv.conf
         echo options timeout:1 attempts:1 >>resolv.conf""")
-    server.start(SILENT)
-    network = '/a 192.0.2.0/24(rw)'
+    server.start(NAME_SERVER)
     server.write('/etc/exports', f'/a guest(ro)\n{network}\n')
     start(server)
     exports(server, '/a guest(ro)', network)
+    return server
+
+
+def test_name_server():
+    """Two servers wait side by side for the lookup of each minute."""
+    network = '/a 192.0.2.0/24(rw)'
+    deleted, server = with_guest(network), with_guest(network)
+    deleted.write('/run/rcode', NXDOMAIN)
 
     # The addresses stand by, until an exportfs drops the name.
     sh(server, f'rm {STATE}/hosts')
     pair.wait_for(lambda: server.has(f'{STATE}/hosts'), 'a lookup', 60 + WAIT)
-    server.write('/etc/hosts', '')
+    for machine in (deleted, server):
+        machine.write('/etc/hosts', '')
     pair.wait_for(lambda: server.has(OWN), 'the next lookup', 60 + WAIT)
     exports(server, '/a guest(ro)', network)
     contains(read(server, OWN), ['/a 192.0.2.7(ro)'], 'the own exports')
@@ -282,9 +296,26 @@ def test_silent_name_server():
     reports(server, 'nfs', 'state=up')
     exports(server, '/a guest(ro)', '/b admin(rw)', network)
 
+    # With this order, getaddrinfo gives the same error for both answers.
+    server.write('/run/rcode', SERVFAIL)
+    server.write('/etc/nsswitch.conf', 'hosts: dns files\n')
+    server.write('/etc/hosts', '192.0.2.8 admin\n')
+    server.serve('reload-nfs')
+    exports(server, '/a 192.0.2.8(ro)', '/b admin(rw)', '/b 192.0.2.8(rw)',
+            network)
+    server.write('/run/rcode', NXDOMAIN)
+    server.serve('reload-nfs')
+    exports(server, '/b admin(rw)', network)
+
+    # Without a command or a change of the table, the lookup drops the name.
+    pair.wait_for(lambda: 'guest' not in read(deleted, ETAB), 'it is dropped',
+                  60 + WAIT)
+    exports(deleted, network)
+    equal(read(deleted, f'{STATE}/hosts'), '{}', 'the stored addresses')
+
 
 if __name__ == '__main__':
     pair.main(test_refusals, test_state_at_start, test_state_while_serving,
               test_damaged_database, test_without_recorders,
               test_bad_export, test_judged_by_result, test_newer_systems,
-              test_silent_name_server)
+              test_name_server)

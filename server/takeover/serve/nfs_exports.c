@@ -317,6 +317,7 @@ is_retry_due (const json_t *record)
 /* An export that has gone without any fault was withdrawn on purpose.  The
  * table keeps a name that stops resolving, so the addresses only stand by.  But
  * any exportfs, even with -u, and a restart of rpc.mountd drop that name.
+ * A name that no longer exists must not wait for that.
  */
 void
 nfs_exports_repair (const struct serve_config *config, bool changed)
@@ -336,10 +337,11 @@ nfs_exports_repair (const struct serve_config *config, bool changed)
   cause = find_cause (&plan);
   differs = (cause || before) && !json_equal (cause, before) &&
             (record || changed || text_in (cause, "own")[0]);
-  if (differs && untouched) {
+  if (differs && untouched && !plan.hosts.forgot) {
     store_own (&plan);
     store_record (json_pack ("{s:O*, s:I}", "cause", cause, "table", table));
-  } else if (differs || (changed && json_object_get (record, "table")))
+  } else if (differs || plan.hosts.forgot ||
+             (changed && json_object_get (record, "table")))
     apply (&plan, false, 0);
   else if (json_object_get (record, "result") && !find_lacking (&plan, advice))
     store_record (json_pack ("{s:O*}", "cause", cause));

@@ -8,6 +8,7 @@
 
 #include <fcntl.h>
 #include <netdb.h>
+#include <resolv.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -15,6 +16,16 @@
 #define AT_ONCE 64
 
 enum { FOUND, NO_ANSWER, NO_SUCH_NAME };
+
+/* getaddrinfo reports only the last source of nsswitch.conf.  If another one
+ * follows dns, only the resolver's own state shows a name server's failure.
+ */
+static bool
+is_deleted (int error)
+{
+  return (error == EAI_NONAME || error == EAI_NODATA) &&
+         _res.res_h_errno != TRY_AGAIN;
+}
 
 static int
 print_addresses (const char *const *argv)
@@ -24,8 +35,7 @@ print_addresses (const char *const *argv)
   char text[NI_MAXHOST];
 
   if (error != 0)
-    return error == EAI_NONAME || error == EAI_NODATA ? NO_SUCH_NAME
-                                                      : NO_ANSWER;
+    return is_deleted (error) ? NO_SUCH_NAME : NO_ANSWER;
   for (; found; found = found->ai_next)
     if (getnameinfo (found->ai_addr, found->ai_addrlen, text, sizeof text, NULL,
                      0, NI_NUMERICHOST) == 0)
@@ -89,6 +99,8 @@ look_up (struct nfs_hosts *hosts, struct run how)
       hosts->silent |= !answered;
       if (runs[n].status == FOUND)
         learn (hosts, argv[n][0], runs[n].output);
+      else if (answered) /* its address may belong to another host now */
+        hosts->forgot |= json_object_del (hosts->known, argv[n][0]) == 0;
     }
   }
 }
