@@ -33,16 +33,18 @@ def connect(machine, table, *connections):
 
 
 def lists(answer, expected):
-    """EXPECTED has the whole detail of each warning, or None."""
-    texts = dict(zip(names(answer['warnings']),
-                     (warning['text'] for warning in answer['warnings'])))
+    """EXPECTED has the whole detail of each finding, or None."""
+    found = answer['problems'] + answer['warnings']
+    texts = dict(zip(names(found), (finding['text'] for finding in found)))
     for name, detail in expected.items():
         check(f': {detail}; ' in texts.get(name, '') if detail
               else name not in texts, f'{name} is not {detail}: {texts}')
 
 
-def warns(machine, expected):
-    lists(verdict(machine, 'ready', [], expected), expected)
+def refuses_move(machine, *words):
+    line = machine.run('move', expect=pair.REFUSED).splitlines()[-1]
+    contains(line, [*words, '--force moves anyway'], 'the refusal')
+    equal(machine.told('systemctl stop'), 0, 'stops of the services')
 
 
 def test_fstab_and_names():
@@ -67,7 +69,9 @@ def test_fstab_and_names():
     b.write('etc/hosts', '')
     b.write('etc/netgroup', 'farm (one,,)\n')
     b.write('etc/exports.d/more.exports', '/srv/data/x *\n/local *\n')
-    warns(b, {
+    answer = verdict(b, 'not-ready', ['extra-export@b', 'host-differs@b'],
+                     ['fstab@a', 'fstab@b'])
+    lists(answer, {
         'fstab@a': 'tank/a b on /a, UUID="12" on /b',
         'fstab@b': '/dev/zvol/tank/v on /c, /srv/data/x on /d, o on /e,'
         ' t on /tank/t',
@@ -75,9 +79,13 @@ def test_fstab_and_names():
         ' (not found; on the serving machine 192.0.2.3 192.0.2.4)',
         'extra-export@b': '/srv/data/x for *'})
     b.write('bin/getent', '#!/bin/sh\nexec sleep 600\n')
-    contains(run_check(a).stdout, ['render1 (no answer in time;'], 'check')
+    contains(run_check(a).stderr, ['render1 (no answer in time;'], 'check')
     b.write('bin/getent', '#!/bin/sh\nexit 2\n')
-    a.run('move')
+    refuses_move(a, '/srv/data/x for *; correct sharenfs')
+    b.write('etc/exports.d/more.exports', '')
+    refuses_move(a, 'render1 (not found;', 'make the name resolve alike')
+    a.run('move', '--force')
+    b.serves()
 
 
 def test_clients_and_exports():

@@ -218,11 +218,13 @@ def names_keep_their_rights(service):
     names = [f'node{number}' for number in range(30)]
     hosts = ''.join(f'192.0.2.{100 + number} {name}\n'
                     for number, name in enumerate(names))
-    service.active.write('/etc/hosts', hosts)
+    for machine in service.site.nodes:
+        machine.write('/etc/hosts', hosts)
     service.active.run(f'zfs create -o sharenfs=ro={":".join(names)},'
                        'rw=@192.0.2.0/24 tank/named && zpool sync')
     service.active.wait('grep node29 /tank/nfs-state/hosts && zpool sync')
     takeover.await_ready(service.active)
+    service.standby.write('/etc/hosts', '')
     service.standby.run(
         LISTEN % ('dns', 'LocalAddr => "127.0.0.1:53", Proto => "udp"') +
         ' && rm -f /etc/resolv.conf && echo nameserver 127.0.0.1'

@@ -140,6 +140,23 @@ FINDING (TL_FINDING_EXPORT_UNMOUNTED, "export-unmounted", PREVENTS, PREVENTS,
 FINDING (TL_FINDING_EXPORTS_DIFFER, "exports-differ", PREVENTS, NONE,
          TL_IS_PARTIAL | TL_IS_OF_POOLS, "an NFS export is missing or differs",
          "give it the same line in /etc/exports on both machines")
+FINDING (TL_FINDING_EXTRA_EXPORT, "extra-export", PREVENTS, PREVENTS,
+         TL_IS_PARTIAL | TL_IS_OF_POOLS,
+         "twinlog would apply an export that is not in force now",
+         "correct sharenfs, or /etc/exports on both machines; then run zfs "
+         "share DATASET or exportfs -r on the serving machine")
+FINDING (
+    TL_FINDING_HOST_DIFFERS, "host-differs", PREVENTS, NONE,
+    TL_IS_PARTIAL | TL_IS_OF_POOLS,
+    "NFS clients would lose or gain access after a takeover, because a name "
+    "resolves differently",
+    "make the name resolve alike on both machines, or export to its address")
+FINDING (
+    TL_FINDING_GROUPS_DIFFER, "groups-differ", PREVENTS, NONE,
+    TL_IS_PARTIAL | TL_IS_OF_POOLS,
+    "NFS users would lose or gain access after a takeover, because a group has "
+    "other members",
+    "give /etc/group and /etc/passwd the same members and ids on both machines")
 FINDING (TL_FINDING_SETUP_DIFFERS, "setup-differs", PREVENTS, NONE,
          TL_IS_PARTIAL, "some clients would not be served", "")
 FINDING (TL_FINDING_SERVICES, "services", PREVENTS, WARNING, 0,
@@ -285,24 +302,10 @@ FINDING (
     "for a second pool, see \"Several pools on one volume\" in "
     "twinlog-guide(7)")
 FINDING (
-    TL_FINDING_HOST_DIFFERS, "host-differs", WARNING, WARNING, TL_IS_ADVISORY,
-    "a client that an export names may be refused after a takeover",
-    "make the name resolve alike on both machines, or export to its address")
-FINDING (
     TL_FINDING_LOCAL_ROOT, "local-root", WARNING, WARNING, TL_IS_ADVISORY,
     "an export with fsid=0 or crossmnt is not on the pool, so its clients "
     "would get stale file handles after a takeover",
     "make that directory a dataset; see local-root in twinlog-readiness(7)")
-FINDING (
-    TL_FINDING_GROUPS_DIFFER, "groups-differ", WARNING, WARNING, TL_IS_ADVISORY,
-    "NFS users would lose or gain access after a takeover, because a group has "
-    "other members",
-    "give /etc/group and /etc/passwd the same members and ids on both machines")
-FINDING (TL_FINDING_EXTRA_EXPORT, "extra-export", WARNING, WARNING,
-         TL_IS_ADVISORY,
-         "twinlog would apply an export that is not in force now",
-         "correct sharenfs, or /etc/exports on both machines; then run zfs "
-         "share DATASET or exportfs -r on the serving machine")
 FINDING (
     TL_FINDING_EXTRA_MOUNT, "extra-mount", WARNING, WARNING, TL_IS_ADVISORY,
     "twinlog would mount a dataset that is not mounted now",

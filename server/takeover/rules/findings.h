@@ -27,8 +27,9 @@ enum tl_finding_flag {
    * which unknown words are ignored.  Every new warning needs this flag.
    */
   TL_IS_ADVISORY = 1 << 0,
-  /* The standby would serve the pools, but not to every client.  That prevents
-   * a move or a reset, unless this machine serves no client at all.
+  /* The standby would serve the pools, but not to every client with its present
+   * rights.  That prevents a move or a reset, unless this machine serves no
+   * client at all.
    */
   TL_IS_PARTIAL = 1 << 1,
   /* It does not prevent a planned move, which needs no fence. */

@@ -153,15 +153,15 @@ def status(machine, volume=VOLUME):
 
 
 def warnings(machine, *reasons):
-    """Their texts in a fresh twinlog check."""
+    """Their texts in a fresh twinlog check, whatever they weigh."""
     def fresh():
         answer = json.loads(machine.run(f'twinlog check {VOLUME} --json',
                                         may_fail=True).output)['takeover']
         return all(warning['reason'] != 'not-fresh'
                    for warning in answer['warnings']) and answer
     answer = wait_for(fresh, 'the inspections end in time', SLOW, 2)
-    return [warning['text'] for warning in answer['warnings']
-            if warning['reason'] in reasons]
+    return [found['text'] for found in answer['problems'] + answer['warnings']
+            if found['reason'] in reasons]
 
 
 def pools(machine):

@@ -3,6 +3,8 @@
  */
 #include "served.h"
 
+#include "rules/readiness.h"
+
 static void
 begin_serving (enum tl_goal goal)
 {
@@ -80,6 +82,30 @@ START_TEST (failed_primary_hands_back)
 }
 END_TEST
 
+/* Other rights are better than no service. */
+START_TEST (move_keeps_the_rights)
+{
+  static const enum tl_finding findings[] = {
+      TL_FINDING_EXPORTS_DIFFER, TL_FINDING_EXTRA_EXPORT,
+      TL_FINDING_HOST_DIFFERS, TL_FINDING_GROUPS_DIFFER};
+
+  for (int i = 0; i < UNIT_COUNT (findings); i++) {
+    struct tl_findings found = tl_findings_only (findings[i]);
+
+    begin_serving (TL_GOAL_MOVE);
+    does (AWAIT_INSPECTION);
+    t.peer.partial = tl_readiness_take_partial (&found);
+    t.peer.ready_for_move = tl_readiness_for_move (found);
+    because (REFUSE, PEER_NOT_READY);
+    t.task.forced = true;
+    next_is (WITHDRAW);
+    t.task.forced = false;
+    t.derived.served.nobody = true;
+    next_is (WITHDRAW);
+  }
+}
+END_TEST
+
 /* Only a move is undone although something is served, or the peer has findings.
  */
 START_TEST (move_is_undone)
@@ -128,5 +154,5 @@ START_TEST (role_stays_during_an_abort)
 END_TEST
 
 UNIT_MAIN ("takeover_give", role_stays_during_an_abort, move_needs_a_standby,
-           role_stays_without_an_agent, failed_primary_hands_back,
-           move_is_undone)
+           move_keeps_the_rights, role_stays_without_an_agent,
+           failed_primary_hands_back, move_is_undone)

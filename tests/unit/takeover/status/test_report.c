@@ -47,17 +47,19 @@ START_TEST (view_and_age)
 }
 END_TEST
 
-START_TEST (words_of_a_later_release)
+START_TEST (words_of_another_release)
 {
   struct tl_machine_facts facts = facts_of (
       "{'findings': {'later': ''}, 'reason': 'later', 'pools': [{'place': "
       "'later'}], 'clients': {'state': 'later', 'missing': ['later', 'nfs']},"
-      " 'inspection': {'advisories': {'later': '', 'no-room': ''}}}",
+      " 'inspection': {'advisories': {'later': '', 'no-room': '',"
+      " 'host-differs': 'a warning in 0.12.0'}}}",
       1);
 
   ck_assert (facts.state.has[TL_FINDING_NEWER_AGENT]);
   ck_assert (!facts.findings.has[TL_FINDING_NEWER_AGENT]);
   ck_assert (facts.findings.has[TL_FINDING_NO_ROOM]);
+  ck_assert (facts.findings.has[TL_FINDING_HOST_DIFFERS]);
   ck_assert (report.reason == TL_BECAUSE_NONE && report_has_pool (&report));
   ck_assert_str_eq (report.reason_word, "later");
   ck_assert_str_eq (report.pools[0].place_word, "later");
@@ -203,5 +205,5 @@ START_TEST (types_fit_their_fields)
 }
 END_TEST
 
-UNIT_MAIN ("report", view_and_age, words_of_a_later_release, absent_is_unknown,
+UNIT_MAIN ("report", view_and_age, words_of_another_release, absent_is_unknown,
            too_many_imports, keys_are_kept, types_fit_their_fields)
