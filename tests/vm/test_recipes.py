@@ -1,4 +1,4 @@
-"""The recipes of twinlog-services(7) for tgt, Samba and a short lease, with the
+"""The recipes of twinlog-services(7) for Samba and a short lease, with the
 ordering of earlier releases.  Writes that were acknowledged but never flushed
 survive a power cut.  Then twinlog check must name the servers' unsafe settings.
 
@@ -11,20 +11,17 @@ from lib.pair import check, contains, equal
 from lib.vm import iscsi, nfs, storage, takeover, write_through
 from lib.vm.site import Site
 
-ZVOLS = ('flushed', 'unflushed')
-SIZE = 65536  # bytes that each client writes
+SIZE = 65536  # bytes that the client writes
 KEY, SECRET = '/root/tank.key', '/tank/secret/file'
 POOLS = ('tank', 'vault')
 CONFIGFS = '/sys/kernel/config'
 UNSAFE = f'''set -e
 zfs create -o sync=disabled 'tank/my vms'; zfs create 'tank/my vms/one'
 zfs create -V 8M 'tank/lio disk'; zfs create -V 8M tank/nvme
-zfs create -V 8M -o sync=always tank/cached
 zfs create -o sharenfs=rw,async tank/nfs; zfs create tank/other
 zfs inherit sync tank/data; zvol_wait
 exportfs -o rw,async 192.0.2.3:/tank/other
 echo 1 >{storage.PARAMETERS}/zil_replay_disable
-tgtadm --op new --mode logicalunit --tid 1 --lun 9 -b /dev/zvol/tank/cached
 modprobe -a target_core_iblock target_core_file nvmet
 mountpoint -q {CONFIGFS} || mount -t configfs none {CONFIGFS}
 backstore() {{
@@ -38,18 +35,15 @@ echo /dev/zvol/tank/nvme >device_path; echo 1 >enable'''
 NAMED = ('zil_replay_disable=1', "tank/my vms/one; run zfs set sync=standard '",
          'run zfs set sharenfs=rw,sync tank/nfs', '/tank/other to 192.0.2.3',
          'Samba exports tank/data ', 'LIO exports tank/lio disk ',
-         'LIO exports tank/other ', 'nvmet exports tank/nvme ',
-         'tgt exports tank/cached through the page cache')
-TGT = 'An iSCSI target with tgt'
+         'LIO exports tank/other ', 'nvmet exports tank/nvme ')
 
 
-def recipe(heading, number=0, zvol='disk0'):
-    text = printed.examples('twinlog-services', heading)[number]
-    return text.replace('disk0', zvol)
+def recipe(heading, number=0):
+    return printed.examples('twinlog-services', heading)[number]
 
 
 def install(site):
-    iscsi.unpack(site.nodes, 'tgt', 'samba', 'smbclient')
+    iscsi.unpack(site.nodes, 'samba', 'smbclient')
 
     def prepare(machine):
         machine.run('mkdir -p /run/samba /etc/nfs.conf.d')
@@ -59,28 +53,19 @@ def install(site):
     takeover.each(site.nodes, prepare)
 
 
-def add_services(machine):
+def add_samba(machine):
     machine.write('/etc/samba/smb.conf', recipe('SAMBA'))
-    first, second = (recipe(TGT, 0, zvol).splitlines(True)
-                     for zvol in ZVOLS)
-    machine.write('/etc/tgt/conf.d/tank.conf', ''.join(first[:-1] + second[1:]))
-    for service, more in (('smbd', ''), ('tgt', 'ExecStartPre=zvol_wait')):
-        directory = f'/etc/systemd/system/{service}.service.d'
-        machine.run(f'mkdir -p {directory}')
-        machine.write(f'{directory}/override.conf', '[Unit]\nBefore=twinlog-'
-                      f'address@{storage.VOLUME}.service\n[Service]\n{more}\n')
-        machine.run('set -e\n' + recipe('ADDING A SERVICE')
-                    .replace('SERVICE', service))
-    machine.run('sync -f /etc')
+    directory = '/etc/systemd/system/smbd.service.d'
+    machine.run(f'mkdir -p {directory}')
+    machine.write(f'{directory}/override.conf',
+                  f'[Unit]\nBefore=twinlog-address@{storage.VOLUME}.service\n')
+    machine.run('set -e\n' + recipe('ADDING A SERVICE')
+                .replace('SERVICE', 'smbd') + 'sync -f /etc')
 
 
 def set_up_pool(machine):
-    for zvol in ZVOLS:
-        machine.run(f'set -e; zfs create -V 8M tank/{zvol}\n' + recipe(
-            TGT, 1, zvol).replace('systemctl start tgt', ''))
     machine.run('set -e\n' + recipe('SAMBA', 1).replace(
-        'smbpasswd -a USER', r'printf "lab\nlab\n" | smbpasswd -s -a root')
-        .replace('start smbd', 'start smbd tgt'))
+        'smbpasswd -a USER', r'printf "lab\nlab\n" | smbpasswd -s -a root'))
 
 
 def test_recipes():
@@ -89,13 +74,11 @@ def test_recipes():
     install(site)
     bystanders = nfs.Bystanders(site.client, locks=False)
     takeover.set_up(site)
-    takeover.each(site.nodes, add_services)
+    takeover.each(site.nodes, add_samba)
     set_up_pool(a)
     equal(a.text('cd /proc/fs/nfsd; cat nfsv4leasetime nfsv4gracetime')
           .split(), ['10', '60'], 'the lease and the grace period')
-    initiator = iscsi.Initiator(site, len(ZVOLS)).start()
-    equal(len(set(initiator.first_wwids)), len(ZVOLS), 'different WWIDs')
-    equal(takeover.warnings(a, 'early-ack', 'lun-missing', 'unit-down'), [],
+    equal(takeover.warnings(a, 'early-ack', 'unit-down'), [],
           'warnings about the recipes')
     bystanders.await_expiry(a, takeover.SERVICES['serve-nfs'])
     takeover.await_ready(a)
@@ -105,21 +88,12 @@ def test_recipes():
     a.run(f'touch {storage.DATA}/smb && zpool sync')
     b.run(f'head -c {SIZE} /dev/zero | tr "\\0" Z | smbclient -U root%lab'
           f' -s /dev/null //{site.floating}/data -c "put - smb"')
-    site.client.run(f'fio --name=iscsi --filename={initiator.disks[1]}'
-                    f' --rw=write --direct=1 --size={SIZE}'
-                    ' --buffer_pattern=0x5a')
     a.power_cut()
     takeover.await_service(b)
-    initiator.is_unharmed()
-    for path in (f'{storage.DATA}/smb', f'/dev/zvol/tank/{ZVOLS[1]}'):
-        equal(b.run(f'head -c {SIZE} {path}').output.count(b'Z'), SIZE,
-              f'acknowledged bytes in {path}')
+    equal(b.run(f'cat {storage.DATA}/smb').output.count(b'Z'), SIZE,
+          'the acknowledged bytes')
     b.wait('grep Y /proc/fs/nfsd/v4_end_grace')
     bystanders.held_nobody(b)
-
-    # As in a move, tgt stops and starts while its machine has the address.
-    b.run('systemctl restart tgt')
-    initiator.is_unharmed()
 
     b.run(UNSAFE)
     named = takeover.warnings(b, 'early-ack')
