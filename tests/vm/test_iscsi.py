@@ -1,5 +1,6 @@
 """The recipe of twinlog-services(7), as printed, under open-iscsi and NFS: a
-planned move, pulled plugs, and a zvol that goes missing.
+planned move, pulled plugs, and a zvol that goes missing.  Only the password
+admits the initiator, also to a target that was restored from the pool.
 
 TWINLOG_PLUGS: how many plugs (2).
 """
@@ -16,6 +17,7 @@ from lib.vm.storage import PARAMETERS, VOLUME
 
 PLUGS = int(os.environ.get('TWINLOG_PLUGS', '2'))
 SIZE = 65536  # bytes that are written without a flush
+AS_NOBODY = '/usr/bin/setpriv --reuid 65534 --regid 65534 --clear-groups'
 
 
 def mark(initiator, key):
@@ -98,12 +100,30 @@ def lose_a_lun(server, initiator):
     initiator.is_unharmed()
 
 
+def keeps_the_secret(site, server):
+    """The modes of configfs say nothing, since the kernel checks the reader."""
+    secret = site.chap_password.encode()
+    for machine, places in (
+            (server, f'/etc/rtslib-fb-target /root/.targetcli {iscsi.AUTH}'),
+            (site.client, '/etc/iscsi /var/lib/iscsi')):
+        of_root, of_nobody = (
+            machine.run(f'{user} grep -rlF -f - {places} 2>/dev/null',
+                        data=secret, may_fail=True).output
+            for user in ('', AS_NOBODY))
+        check(of_root.startswith(b'/'), f'root finds no password: {of_root}')
+        equal(of_nobody, b'', 'the files with it that any user can read')
+
+
 def test_iscsi():
     site = takeover.install(Site())
     takeover.set_up(site)
     iscsi.set_up(site.a, disks=2)
     service = takeover.Service(site, pause=6)
-    initiator = iscsi.Initiator(site, disks=2, pause=1).start()
+    initiator = iscsi.Initiator(site, disks=2, pause=1)
+    initiator.is_refused(None)
+    initiator.is_refused('another-password')
+    initiator.start()
+    keeps_the_secret(site, site.a)
     wwids = initiator.first_wwids
     print('WWIDs:', *wwids, flush=True)
     check(len(set(wwids)) == 2 and all(
@@ -115,6 +135,8 @@ def test_iscsi():
     for number in range(1, PLUGS + 1):
         plug(service, initiator, number)
     lose_a_lun(service.active, initiator)
+    site.client.run(f'{iscsi.NODE} --logout')
+    initiator.is_refused(None)
 
 
 if __name__ == '__main__':

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from lib import pair, printed
 from lib.packaged import outside
-from lib.pair import equal, wait_for
+from lib.pair import check, contains, equal, wait_for
 from lib.vm import takeover
 from lib.vm.machines import SLOW
 from lib.vm.nfs import Note
@@ -14,6 +14,8 @@ from lib.vm.nfs import Note
 UNIT = 'rtslib-fb-targetctl.service'
 TARGET = 'iqn.2026-01.org.example:tank'
 INITIATOR = 'iqn.2026-01.org.example:client'
+AUTH = f'/sys/kernel/config/target/iscsi/{TARGET}/tpgt_1/acls/{INITIATOR}/auth'
+NODE = f'iscsiadm -m node -T {TARGET}'
 
 
 def recipe(heading, number=0):
@@ -56,18 +58,20 @@ def set_up(server, disks=1):
         server.run(f'iqn={TARGET}\n' + recipe('Setting up the target', 2))
     for number in range(disks):
         add_disk(server, f'disk{number}')
+    said = server.text(recipe('Admitting an initiator'))
+    server.lab.chap_password = said.split()[-1]
 
 
 class Initiator:
-    """It logs in to TARGET, whose LUNs become `disks`.  On the first, it writes
-    a block, flushes, rests for PAUSE seconds, and continues with the next."""
+    """It logs in to the target of `set_up`, whose LUNs become `disks`.  On the
+    first, it writes a block, flushes, rests for PAUSE seconds, and continues
+    with the next."""
 
-    def __init__(self, site, disks=1, pause=2.0, target=TARGET):
+    def __init__(self, site, disks=1, pause=2.0):
         self.site = site
         self.client = site.client
         self.pause = pause
-        self.target = target
-        self.log = f'/tmp/{target}'
+        self.log = f'/tmp/{TARGET}'
         self.disks = [None] * disks
         self.first_wwids = None
         self.written_off = 0  # blocks
@@ -85,17 +89,31 @@ class Initiator:
 
     def find_disks(self):
         found = self.client.text(
-            f'cd $(dirname $(grep -lx {self.target} /sys/class/iscsi_session/*/'
+            f'cd $(dirname $(grep -lx {TARGET} /sys/class/iscsi_session/*/'
             'targetname)) && for disk in device/target*/*/block/*; do'
             ' ls /dev/$(basename "$disk" | tr "*" _) 2>/dev/null; done; true')
         return len(found.split()) == len(self.disks) and found.split()
 
+    def log_in(self, password, may_fail=False):
+        """Without a PASSWORD, it offers no CHAP."""
+        hide, lines, commands = printed.examples('twinlog-services',
+                                                 'Connecting an initiator')
+        lines = lines.replace('PASSWORD', password) if password else ''
+        self.start_daemon()
+        self.client.run(f'{hide}cat >/etc/iscsi/iscsid.conf',
+                        data=lines.encode())
+        return self.client.run(
+            'set -e\n' + commands.replace('192.0.2.10', self.site.floating),
+            may_fail=may_fail)
+
+    def is_refused(self, password):
+        result = self.log_in(password, may_fail=True)
+        check(result.status != 0, f'a login with the password {password}')
+        contains(result.output.decode(), ['authorization failure'], 'the login')
+
     def start(self):
         """Until the first blocks are flushed."""
-        self.start_daemon()
-        self.client.run(recipe('Connecting an initiator')
-                        .replace('192.0.2.10', self.site.floating)
-                        .replace(TARGET, self.target))
+        self.log_in(self.site.chap_password)
         self.disks = wait_for(self.find_disks, 'the LUNs appear', SLOW, 1)
         self.first_wwids = self.wwids()
         self.client.run(f'touch {self.log}')
