@@ -37,6 +37,17 @@ lost_writes (struct draft *d)
   return true;
 }
 
+/* The peer may be running, so this goes before any advice to switch it off. */
+static bool
+other_key (struct draft *d)
+{
+  if (d->facts->connected || !draft_other_key (d))
+    return false;
+  but (d, HEADLINE_WARNING, "WITHOUT A STANDBY");
+  draft_add_since (d, d->node->volume.since_peer);
+  return true;
+}
+
 static bool
 standby_is_away (struct draft *d)
 {
@@ -44,8 +55,6 @@ standby_is_away (struct draft *d)
     return false;
   but (d, HEADLINE_WARNING, "WITHOUT A STANDBY");
   draft_add_since (d, d->node->volume.since_peer);
-  if (draft_other_key (d))
-    return true;
   STATUS (d, "%s %s", d->peer,
           d->facts->peer_stopped ? "has stopped its node" : "does not answer");
   if (d->plain)
@@ -186,9 +195,9 @@ is_unused (struct draft *d)
 void
 draft_served (struct draft *d)
 {
-  if (split_brain (d) || is_unused (d) || standby_is_away (d) ||
-      standby_resyncs (d) || arbiter_fails (d) || not_ready (d) ||
-      lost_writes (d) || has_trouble (d) || has_warning (d) ||
+  if (split_brain (d) || other_key (d) || is_unused (d) ||
+      standby_is_away (d) || standby_resyncs (d) || arbiter_fails (d) ||
+      not_ready (d) || lost_writes (d) || has_trouble (d) || has_warning (d) ||
       writes_through (d))
     return;
   if (d->plain) {
