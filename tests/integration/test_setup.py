@@ -38,6 +38,14 @@ def test_two_commands():
     contains(b.setup(*words, expect=REFUSED), ['zgenhostid -f'], 'a clone')
     check(not (b.root / FILE).exists(), 'the clone has the file')
     b.write('etc/hostid', 'bbbb')
+    key, other = a.node.get('tls')['fingerprint'], 43 * 'A' + '='
+    wrong = [other if word == key else word for word in words]
+    contains(b.setup(*wrong, '--timeout', '3', expect=TIMED_OUT),
+             ['refuses a key that it has not pinned'], 'another fingerprint')
+    equal(a.node.get('counters')['connections'], 0, 'sessions')
+    contains(b.setup(*words, expect=REFUSED), [f'has pinned the key {other}'],
+             'the right fingerprint')
+    b.node.twinlog('forget-peer', expect=pair.DONE)
     is_ready(b.setup(*words))
     is_ready(a.end())
     contains(a.read('output'), ['run twinlog move slog0 on'], 'the drill')
@@ -107,7 +115,13 @@ def test_interrupted():
         (b.root / name).unlink()
     b.power_cut()
     os.unlink(b.node.state)
-    is_ready(b.setup(*site.short, 'name=slog0'))
+    os.unlink(f'{b.node.state}.key')
+    b.begin(*site.short, 'name=slog0')
+    site.until(lambda: 'on the peer:\n  twinlog forget-peer slog0'
+               in b.read('output'), 'setup names the command')
+    site.until(lambda: a.node.twinlog('forget-peer').returncode == 0,
+               'forget-peer')
+    is_ready(b.end())
     a.run('move')
     site.settle(b)
 

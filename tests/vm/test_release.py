@@ -47,8 +47,32 @@ def move(service):
     service.report()
 
 
+def is_pinned(site):
+    a, b = (takeover.status(machine) for machine in site.nodes)
+    return all(one['transport'] == 'tls' and one['tls']['peer-fingerprint']
+               == other['tls']['fingerprint'] for one, other in ((a, b), (b, a)))
+
+
+def replace_standby(service):
+    """"A machine is replaced" of twinlog-recovery(7)."""
+    site, machine = service.site, service.standby
+    forget, setup = printed.examples('twinlog-recovery',
+                                     'A machine is replaced')[0].splitlines()
+    service.begin(f'the replacement of {machine.name}')
+    machine.power_cut()
+    machine.make_disk()
+    machine.start()
+    site.target.prepare(machine)
+    machine.prepare()
+    debian.by_dpkg(machine)
+    service.active.run(forget)
+    takeover.paste(service.active, machine, setup)
+    service.rejoins()
+
+
 def test_previous():
-    """The upgraded pair then gets the iSCSI recipe of twinlog-services(7)."""
+    """The upgraded pair then gets a new machine, and the iSCSI recipe of
+    twinlog-services(7)."""
     service = old_service()
     site = service.site
     service.begin('the new package')
@@ -60,6 +84,9 @@ def test_previous():
     restart_node(service)
     equal(old_nodes(site), [], 'the old nodes')
     site.b.run(f'twinlog check {storage.VOLUME} --quiet')
+    check(is_pinned(site), 'the upgraded pair has pinned its keys')
+    replace_standby(service)
+    check(is_pinned(site), 'the new key is pinned')
 
     iscsi.set_up(service.active)
     initiator = iscsi.Initiator(service.site, disks=1, pause=1).start()

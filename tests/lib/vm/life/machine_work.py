@@ -34,6 +34,7 @@ def reinstall(life):
     debian.by_dpkg(machine)
     life.configure(machine)
     iscsi.prepare([machine])
+    life.active.run(f'twinlog forget-peer {takeover.VOLUME}')
     machine.run(f'systemctl enable --now {machine.units("", "-pools")}')
     life.await_standby()
     for path in life.files:
