@@ -7,9 +7,16 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-/* So much is sent at once: the peer decrypts it while we encrypt more. */
-#define OUTPUT (4 * TL_TLS_RECORD)
+/* Bytes of one send.  Small sends let the peer decrypt while we encrypt more;
+ * large ones cost less CPU time.
+ */
+#define OUTPUT_MIN (4 * TL_TLS_RECORD)
+#define OUTPUT_MAX (16 * TL_TLS_RECORD)
+
+/* The headers and payloads of four writes: the client is ahead of the link. */
+#define BULK_PARTS 8
 
 struct tl_records {
   size_t in_begin, in_end, out_begin, out_end;
@@ -18,7 +25,7 @@ struct tl_records {
    */
   bool owes_byte;
   unsigned char in[TL_TLS_INPUT];
-  unsigned char out[OUTPUT + 2 * TL_TLS_RECORD];
+  unsigned char out[OUTPUT_MAX + 2 * TL_TLS_RECORD];
   unsigned char gathered[TL_TLS_RECORD];
 };
 
@@ -111,15 +118,17 @@ encrypt_next (struct tl_tls *tls, struct rest *rest)
                                                                          : 0;
 }
 
-/* 0 where all has left, else errno. */
+/* Send with FLAGS.  0 if all has left, else errno. */
 static int
-flush (struct tl_records *records, tl_tls_output *output, void *opaque)
+flush (struct tl_records *records, int flags, tl_tls_output *output,
+       void *opaque)
 {
   while (records->out_begin < records->out_end) {
     struct iovec part = {records->out + records->out_begin,
                          records->out_end - records->out_begin};
-    ssize_t n =
-        output (opaque, &(struct msghdr){.msg_iov = &part, .msg_iovlen = 1});
+    struct msghdr message = {
+        .msg_iov = &part, .msg_iovlen = 1, .msg_flags = flags};
+    ssize_t n = output (opaque, &message);
 
     if (n == -1)
       return errno;
@@ -129,15 +138,31 @@ flush (struct tl_records *records, tl_tls_output *output, void *opaque)
   return 0;
 }
 
+/* Bytes for each send of MESSAGE.  Only bulk gets large sends: a lone write
+ * would wait for the peer to decrypt all of the last one.
+ */
+static size_t
+output_size (const struct msghdr *message)
+{
+  size_t total = 0;
+
+  if (message->msg_iovlen < BULK_PARTS)
+    return OUTPUT_MIN;
+  for (size_t i = 0; i < message->msg_iovlen; i++)
+    total += message->msg_iov[i].iov_len;
+  return MAX (OUTPUT_MIN, MIN (total / 2, OUTPUT_MAX));
+}
+
 /* A short last record is not worth a packet of its own.  Every write of 64 or
  * 128 KiB has one, because of its header.
  */
 static bool
-should_flush (const struct tl_records *records, const struct rest *rest)
+should_flush (const struct tl_records *records, const struct rest *rest,
+              size_t enough)
 {
   if (rest->part == rest->end)
     return true;
-  return records->out_end >= OUTPUT &&
+  return records->out_end >= enough &&
          (rest->part + 1 < rest->end ||
           rest->part->iov_len - rest->offset >= TL_TLS_RECORD / 2);
 }
@@ -149,21 +174,23 @@ tl_tls_send (struct tl_tls *tls, const struct msghdr *message,
   struct tl_records *records = tls->records;
   struct rest rest = {message->msg_iov, message->msg_iov + message->msg_iovlen,
                       0};
-  size_t taken = records->owes_byte;
+  size_t taken = records->owes_byte, enough = output_size (message);
   int error;
 
   if (taken)
     take (&rest, &taken);
   pthread_mutex_lock (&tls->lock);
-  error = flush (records, output, opaque);
+  error = flush (records, 0, output, opaque);
   while (!error && rest.part < rest.end) {
     size_t size = encrypt_next (tls, &rest);
+    /* In bulk, the next send fills the last packet of this one. */
+    bool more = enough > OUTPUT_MIN && rest.part < rest.end;
 
     taken += size;
     if (size == 0)
       error = EPROTO;
-    else if (should_flush (records, &rest))
-      error = flush (records, output, opaque);
+    else if (should_flush (records, &rest, enough))
+      error = flush (records, more ? MSG_MORE : 0, output, opaque);
   }
   pthread_mutex_unlock (&tls->lock);
   records->owes_byte = error && taken;

@@ -138,7 +138,8 @@ const struct tl_tls_facts *tl_tls_facts (const struct tl_tls *tls);
 #define TL_TLS_DAMAGED "a TLS record was modified or replayed in transit"
 
 /* Both are like sendmsg that does not wait.  The next MESSAGE begins with the
- * first byte that was not taken.
+ * first byte that was not taken.  The output gets MSG_MORE in msg_flags if
+ * another send follows at once.
  */
 typedef ssize_t tl_tls_output (void *opaque, const struct msghdr *message);
 ssize_t tl_tls_send (struct tl_tls *tls, const struct msghdr *message,

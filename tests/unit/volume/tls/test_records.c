@@ -74,11 +74,12 @@ output (void *fd, const struct msghdr *message)
 static size_t
 offer (size_t at)
 {
-  struct iovec parts[4];
+  struct iovec parts[32];
   struct msghdr message = {.msg_iov = parts};
+  size_t most = some (32);
   ssize_t n;
 
-  while (message.msg_iovlen < 4 && at < TOTAL) {
+  while (message.msg_iovlen < most && at < TOTAL) {
     size_t size = some (TOTAL - at);
 
     parts[message.msg_iovlen++] = (struct iovec){sent + at, size};
@@ -138,23 +139,37 @@ START_TEST (worn_key_is_changed)
 }
 END_TEST
 
+/* Add a letter for each send to SENDS: M with MSG_MORE, else S. */
 static ssize_t
-count (void *sends, const struct msghdr *message)
+note (void *sends, const struct msghdr *message)
 {
-  ++*(unsigned *)sends;
+  *strchr (sends, 0) = message->msg_flags & MSG_MORE ? 'M' : 'S';
   return (ssize_t)message->msg_iov->iov_len;
 }
 
-START_TEST (header_costs_no_send)
+static void
+assert_sends (size_t writes, size_t kib, const char *expected)
 {
-  struct iovec parts[] = {{sent, 64}, {sent, 128u << 10}};
-  struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
-  unsigned sends = 0;
+  struct iovec parts[16];
+  struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2 * writes};
+  char sends[100] = "";
 
+  for (size_t i = 0; i < 2 * writes; i++)
+    parts[i] = (struct iovec){sent, i % 2 ? kib << 10 : 64};
+  ck_assert_int_eq (tl_tls_send (ends[0], &message, note, sends),
+                    (ssize_t)(writes * (64 + (kib << 10))));
+  ck_assert_str_eq (sends, expected);
+}
+
+START_TEST (sizes_of_sends)
+{
   ck_assert (meet ("b"));
-  ck_assert_int_eq (tl_tls_send (ends[0], &message, count, &sends),
-                    64 + (128 << 10));
-  ck_assert_uint_eq (sends, 2);
+  assert_sends (1, 128, "SS"); /* the header costs no send */
+  assert_sends (1, 512, "SSSSSSSS");
+  assert_sends (4, 4, "S");
+  assert_sends (4, 64, "MS");
+  assert_sends (4, 128, "MS");
+  assert_sends (8, 128, "MMMS");
   part ();
 }
 END_TEST
@@ -168,5 +183,5 @@ START_TEST (led_back_to_itself)
 }
 END_TEST
 
-UNIT_MAIN ("records", every_byte_once, worn_key_is_changed,
-           header_costs_no_send, led_back_to_itself)
+UNIT_MAIN ("records", every_byte_once, worn_key_is_changed, sizes_of_sends,
+           led_back_to_itself)
