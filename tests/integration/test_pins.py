@@ -142,16 +142,31 @@ def test_member_without_key():
     equal(stored_pin(a), b.get('tls')['fingerprint'], 'the pin')
 
 
-def test_size_before_create():
-    """A state file with nothing but a pin does not fix the size."""
+def test_beside_the_peer():
+    """The headline reports a stranger, who cannot make the pair forget."""
+    both = with_secret()
+    client = both.a.connect()
+    stranger = pair.Pair().b
+    stranger.start(peer=both.addresses[0])
+    refuses(both.a, 'here')
+    contains(both.a.twinlog('status').stdout,
+             [f'refuses the key {stranger.get("tls")["fingerprint"]}',
+              'copies:2', 'follow "The peer has another key"'], 'the headline')
+    both.a.twinlog('forget-peer', expect=REFUSED)
+    client.pwrite(SECRET, 0)
+    equal(both.a.get('counters')['connections'], 1, 'sessions')
+
+
+def test_corrected_before_create():
+    """A state file with nothing but a pin fixes neither size nor names."""
     both = pair.Pair().start()
     for node in both.nodes:
         check(stored_pin(node), 'no pin is stored')
         node.terminate()
-        node.parameters['size'] = '32M'
+        node.parameters.update(size='32M', name='slog1', node=2 * node.name)
     equal(both.create().a.get('size'), 32 * pair.MIB, 'the size')
 
 
 if __name__ == '__main__':
     pair.main(test_pinned, test_stranger, test_member_without_key,
-              test_size_before_create)
+              test_beside_the_peer, test_corrected_before_create)

@@ -41,10 +41,16 @@ lost_writes (struct draft *d)
 static bool
 other_key (struct draft *d)
 {
-  if (d->facts->connected || !draft_other_key (d))
+  if (!draft_other_key (d))
     return false;
-  but (d, HEADLINE_WARNING, "WITHOUT A STANDBY");
-  draft_add_since (d, d->node->volume.since_peer);
+  if (d->facts->connected) {
+    /* Either that key or the connected one is a stranger's, or is outdated. */
+    but (d, HEADLINE_WARNING, "with a warning");
+    ACTION (d, "follow " RECIPE ("The peer has another key"));
+  } else {
+    but (d, HEADLINE_WARNING, "WITHOUT A STANDBY");
+    draft_add_since (d, d->node->volume.since_peer);
+  }
   return true;
 }
 
@@ -195,10 +201,10 @@ is_unused (struct draft *d)
 void
 draft_served (struct draft *d)
 {
-  if (split_brain (d) || other_key (d) || is_unused (d) ||
-      standby_is_away (d) || standby_resyncs (d) || arbiter_fails (d) ||
-      not_ready (d) || lost_writes (d) || has_trouble (d) || has_warning (d) ||
-      writes_through (d))
+  if (split_brain (d) || (!d->facts->connected && other_key (d)) ||
+      is_unused (d) || standby_is_away (d) || standby_resyncs (d) ||
+      arbiter_fails (d) || not_ready (d) || lost_writes (d) || other_key (d) ||
+      has_trouble (d) || has_warning (d) || writes_through (d))
     return;
   if (d->plain) {
     but (d, HEADLINE_OK, "2 copies");

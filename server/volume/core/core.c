@@ -53,12 +53,10 @@ tl_core_new (const struct tl_core_config *config,
     tl_core_free (c);
     return NULL;
   }
-  if (loaded != NULL) {
+  if (loaded != NULL)
     c->record = *loaded;
-  } else {
-    memcpy (c->record.volume, c->volume, sizeof c->volume);
-    memcpy (c->record.node, c->node, sizeof c->node);
-  }
+  memcpy (c->record.volume, c->volume, sizeof c->volume);
+  memcpy (c->record.node, c->node, sizeof c->node);
   c->record.size = config->size;
   saved_begin (c);
   c->agree.retry_at = NEVER;

@@ -64,10 +64,10 @@ run_forget_peer (struct tl_core *c)
 {
   bool member = tl_view_has (&c->record.view, c->record.peer);
 
-  /* K4: a member that has lost its key may be needed to confirm this copy.  A
-   * session beside a refusal is one of configured keys, or of tls=off.
+  /* K4: a member that has lost its key may be needed to confirm this copy, and
+   * a session of configured keys or of tls=off cannot be renewed without it.
    */
-  if ((member || c->phase != PHASE_NONE) &&
+  if ((c->phase == PHASE_NONE ? member : !c->pin.in_use) &&
       pin_refusal (c, c->now) == TL_KEY_REFUSED_HERE) {
     handshake_abort (c);
     pin_store (c, "");

@@ -109,6 +109,16 @@ pin_not_stored (struct tl_core *c)
   next_told (c);
 }
 
+/* The handshake with the sender of PROOF goes on to a session. */
+void
+pin_use (struct tl_core *c, const struct tl_proof *proof)
+{
+  c->pin.in_use = proof->key != NULL;
+  /* K3: to remove configured keys later must not let a plain peer in. */
+  if (proof->node != NULL)
+    c->record.pin.plain = false;
+}
+
 /* ---- Another key ---- */
 
 enum tl_key_refusal
@@ -126,8 +136,7 @@ pin_refused (struct tl_core *c, const char *key, bool by_peer)
   enum tl_key_refusal refusal =
       admits ? TL_KEY_REFUSED_THERE : TL_KEY_REFUSED_HERE;
 
-  /* Beside the peer itself, this is only a stranger. */
-  if ((admits && !by_peer) || (c->phase != PHASE_NONE && c->pin.in_use))
+  if (admits && !by_peer)
     return;
   if (pin_refusal (c, c->now) != refusal)
     changed (c);

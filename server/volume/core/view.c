@@ -185,6 +185,8 @@ tl_record_check (const struct tl_record *record, const char *volume,
                  const char *node, uint64_t size, char *error,
                  size_t error_size)
 {
+  if (tl_record_blank (record))
+    return true;
   if (strcmp (record->volume, volume) != 0) {
     snprintf (error, error_size, "it belongs to volume %s, not to %s",
               record->volume, volume);
@@ -197,7 +199,7 @@ tl_record_check (const struct tl_record *record, const char *volume,
               record->node, node);
     return false;
   }
-  if (record->size != size && !tl_record_blank (record)) {
+  if (record->size != size) {
     snprintf (error, error_size,
               "the volume was created with size %llu, not %llu: set size= "
               "back, or " TL_SEE_RESIZING,

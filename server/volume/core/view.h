@@ -158,7 +158,7 @@ enum tl_order tl_view_compare (const struct tl_record *record,
 bool tl_record_blank (const struct tl_record *record);
 
 /* Does the record belong to this volume, node and size?  If not, false and
- * one line in ERROR that says what differs.  A blank one suits every size.
+ * one line in ERROR that says what differs.  A blank one suits every node.
  */
 bool tl_record_check (const struct tl_record *record, const char *volume,
                       const char *node, uint64_t size, char *error,
