@@ -38,6 +38,7 @@ objection (const struct tl_place *place, const struct stat *file,
            enum tl_file_kind kind)
 {
   const struct stat *directory = &place->directory;
+  bool secret = kind == TL_FILE_SECRET || kind == TL_FILE_KEY;
 
   if (!S_ISDIR (file->st_mode) && file->st_nlink > 1 && !place->hidden &&
       tl_others_write (directory) &&
@@ -50,9 +51,10 @@ objection (const struct tl_place *place, const struct stat *file,
   if (kind == TL_FILE_SETTINGS && S_ISREG (file->st_mode) &&
       (file->st_mode & S_IWOTH) && !place->hidden && !place->in_proc)
     return "everybody may write it; check its content, then chmod o-w";
-  if (kind == TL_FILE_SECRET && !is_ours (file->st_uid))
+  if (secret && !is_ours (file->st_uid) &&
+      (kind != TL_FILE_KEY || file->st_uid != directory->st_uid))
     return "it is a secret, and belongs to another user; chown it to root";
-  if (kind == TL_FILE_SECRET && (file->st_mode & (S_IWGRP | S_IROTH | S_IWOTH)))
+  if (secret && (file->st_mode & (S_IWGRP | S_IROTH | S_IWOTH)))
     return "it is a secret, and others may read or write it; chmod 600, or 640 "
            "with the node's group";
   if (kind == TL_FILE_OWN && !tl_user_trusted (file->st_uid))

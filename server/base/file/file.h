@@ -20,6 +20,7 @@ enum tl_file_kind {
   TL_FILE_DATA,     /* no stranger has put it into the likes of /tmp */
   TL_FILE_SETTINGS, /* ... and not everybody may write it */
   TL_FILE_SECRET,   /* ours; its group may read it, and nobody else */
+  TL_FILE_KEY,      /* ... but it may belong to its directory's owner */
   TL_FILE_OWN,      /* ours, and not the node's */
   TL_FILE_COMMANDS, /* nobody else can change it, or the way to it */
 };

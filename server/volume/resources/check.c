@@ -138,8 +138,19 @@ check_keys (const struct tl_node_config *config, char *error, size_t error_size)
   int r =
       tl_keys_load_valid (&keys, &config->tls, config->node, error, error_size);
 
-  if (r == 0 && config->tls.own)
-    r = tl_own_key_read (&keys, config->state, error, error_size);
+  tl_keys_release (keys);
+  return r;
+}
+
+static int
+check_own_key (const struct tl_node_config *config, char *error,
+               size_t error_size)
+{
+  struct tl_keys *keys = NULL;
+  int r = config->tls.own
+              ? tl_own_key_read (&keys, config->state, error, error_size)
+              : 0;
+
   tl_keys_release (keys);
   return r == -1 ? -1 : 0;
 }
@@ -210,7 +221,8 @@ tl_node_check (const struct tl_node_config *written, bool runs,
     wrong (opaque, error);
   if (check_cpu_latency (config, error, sizeof error) == -1)
     wrong (opaque, error);
-  if (check_state (config, error, sizeof error) == -1)
+  if (check_state (config, error, sizeof error) == -1 ||
+      check_own_key (config, error, sizeof error) == -1)
     wrong (opaque, error);
   if (check_socket ("control", config->control, error, sizeof error) == -1)
     wrong (opaque, error);

@@ -94,7 +94,7 @@ tl_own_key_read (struct tl_keys **keys, const char *state, char *error,
 {
   const struct path path = path_beside (state);
   char why[TL_WHY] = DAMAGED;
-  int fd = tl_file_open (path.text, O_RDONLY | O_NONBLOCK, TL_FILE_SECRET, why);
+  int fd = tl_file_open (path.text, O_RDONLY | O_NONBLOCK, TL_FILE_KEY, why);
   size_t length = 0;
   char *text = fd == -1 ? NULL : tl_file_load (fd, &length);
 
