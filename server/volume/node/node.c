@@ -245,6 +245,7 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
   if (r == -1) {
     tl_socket_undo (&node->nbd_file);
     tl_socket_undo (&node->control_file);
+    tl_gate_undo (node);
     if (made)
       tl_path_remove_parent (node->config.state);
     free_node (node);

@@ -172,6 +172,12 @@ tl_own_key_make (struct tl_keys **keys, const char *state, char *error,
   return -1;
 }
 
+void
+tl_own_key_remove (const char *state)
+{
+  tl_file_remove (path_beside (state).text, 0);
+}
+
 int
 tl_own_key_restore (const struct tl_keys *keys, const char *state, char *error,
                     size_t error_size)

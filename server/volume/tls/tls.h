@@ -59,6 +59,9 @@ int tl_own_key_make (struct tl_keys **keys, const char *state, char *error,
 int tl_own_key_restore (const struct tl_keys *keys, const char *state,
                         char *error, size_t error_size);
 
+/* Only for a new key, which nobody can have pinned. */
+void tl_own_key_remove (const char *state);
+
 /* These five take NULL.  What was loaded is let go by one thread, the same
  * that makes and frees connections.
  */

@@ -55,7 +55,8 @@ tl_gate_open (struct tl_node *node, bool pinned, char *error, size_t error_size)
   if (r == -1)
     return -1;
   tl_gate_use (&node->gate, keys, &config->tls);
-  if (r == 1 && pinned) {
+  node->gate.made = r == 1;
+  if (node->gate.made && pinned) {
     tl_lock (node);
     tl_log_add (node, TL_WARNING,
                 "%s" TL_OWN_KEY_SUFFIX " was missing, so this node has a new "
@@ -64,6 +65,13 @@ tl_gate_open (struct tl_node *node, bool pinned, char *error, size_t error_size)
     tl_unlock (node);
   }
   return 0;
+}
+
+void
+tl_gate_undo (struct tl_node *node)
+{
+  if (node->gate.made)
+    tl_own_key_remove (node->config.state);
 }
 
 bool

@@ -20,6 +20,7 @@ struct tl_node;
 struct tl_gate {
   struct tl_keys *keys; /* in use; NULL: tls=off */
   struct tl_keys *own;  /* the node's own key, from its first use to the end */
+  bool made;            /* ... which tl_gate_open has made */
   bool strict;          /* no plain peer, even if the pin would admit one */
   struct tl_strangers strangers;
   unsigned attempt; /* dials that failed in a row: the next takes another key */
@@ -61,6 +62,9 @@ void tl_gate_use (struct tl_gate *gate, struct tl_keys *keys,
 
 /* Would a plain connection be let in?  Lock held. */
 bool tl_gate_admits_plain (const struct tl_node *node);
+
+/* The node does not start.  The state file is still locked. */
+void tl_gate_undo (struct tl_node *node);
 
 /* The loop has ended, or never ran. */
 void tl_gate_close (struct tl_node *node);
