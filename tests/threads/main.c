@@ -36,7 +36,7 @@ usage (FILE *to)
          "\n"
          "  --seconds N  disturb for so long (5)\n"
          "  --seed S     what is done (1); threads never repeat exactly\n"
-         "  --tls        the mirror has TLS\n"
+         "  --plain      tls=off, so that the proxy can check each frame\n"
          "  --spool      the nodes have spools, and at times both are stopped\n"
          "  --bulk       one NBD client sends large writes, which go in place\n"
          "  --keep       leave the directory of the nodes behind\n"
@@ -138,8 +138,6 @@ prepare (struct test *test, const char *arbiter)
   rng_seed (&rng, test->seed ^ ((uint64_t)getpid () << 32) ^ now_us ());
   snprintf (test->arbiter_command, sizeof test->arbiter_command, "'%s' '%s'",
             arbiter, test->directory);
-  if (test->tls.mode != TL_TLS_OFF)
-    slot_make_keys (test);
   for (unsigned i = 0; i < 2; i++) {
     struct slot *slot = &test->slots[i];
     const char name[] = {(char)('a' + i), 0};
@@ -369,7 +367,7 @@ main (int argc, char *argv[])
   static const struct option options[] = {
       {"seconds", required_argument, NULL, 's'},
       {"seed", required_argument, NULL, 'e'},
-      {"tls", no_argument, NULL, 't'},
+      {"plain", no_argument, NULL, 'l'},
       {"spool", no_argument, NULL, 'p'},
       {"bulk", no_argument, NULL, 'b'},
       {"keep", no_argument, NULL, 'k'},
@@ -388,8 +386,8 @@ main (int argc, char *argv[])
       the_test.seed = (uint64_t)number (optarg, 1e15);
       ok = the_test.seed > 0;
       break;
-    case 't':
-      the_test.tls.mode = TL_TLS_REQUIRE;
+    case 'l':
+      the_test.plain = true;
       break;
     case 'p':
       the_test.spool = true;

@@ -170,8 +170,7 @@ passes (struct proxy *proxy, struct pair *pair, unsigned i)
 
   if (was_reset (pair->fds[i]))
     return false;
-  if (proxy->test->tls.mode != TL_TLS_OFF ||
-      tap_feed (&flow->tap, flow->bytes, flow->end))
+  if (!proxy->test->plain || tap_feed (&flow->tap, flow->bytes, flow->end))
     return true;
   violation (proxy->test, "a node has sent other bytes than it summed");
   return false;

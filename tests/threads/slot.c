@@ -24,19 +24,6 @@ static const char *const impossible[] = {
     "where none belongs", "sync-done without a resync",
     "TLS record"};
 
-void
-slot_make_keys (struct test *test)
-{
-  static char path[200];
-  int fd;
-
-  snprintf (path, sizeof path, "%s/keys.psk", test->directory);
-  fd = open (path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (dprintf (fd, "a:%032d\nb:%032d\n", 1, 2) < 0 || close (fd) == -1)
-    violation (test, "cannot write %s", path);
-  test->tls.psk = path;
-}
-
 static void
 on_log (void *opaque, enum tl_level level, const char *line)
 {
@@ -74,7 +61,8 @@ slot_open (struct slot *slot, bool kept)
       /* Now and then only one node has it. */
       .compress = slot->opened++ % 4 != 3 ? TL_COMPRESS_LZ4 : TL_COMPRESS_NONE,
       .busy_poll = kept ? 0 : 200,
-      .tls = test->tls,
+      .tls = {.mode = test->plain ? TL_TLS_OFF : TL_TLS_REQUIRE,
+              .own = !test->plain},
       .log = on_log,
       .opaque = slot};
   uint64_t until = now_us () + 1000000 * SLOW;

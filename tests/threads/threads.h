@@ -114,9 +114,6 @@ struct slot {
  */
 bool slot_open (struct slot *slot, bool kept);
 
-/* The file of keys for both nodes. */
-void slot_make_keys (struct test *test);
-
 /* Stop and close.  LOSE: without its RAM, if the other has all. */
 void slot_close (struct slot *slot, bool lose);
 bool slot_status (struct slot *slot, struct tl_status *status);
@@ -219,7 +216,7 @@ struct test {
   bool bulk;    /* mostly one client, whose large writes go in place */
   const char *directory;
   char arbiter_command[400];
-  struct tl_tls_config tls;
+  bool plain; /* tls=off */
   struct slot slots[2];
   struct proxy *proxy;
   struct client clients[CLIENTS];
