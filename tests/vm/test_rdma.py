@@ -16,11 +16,11 @@ from lib.network import PORT
 from lib.pair import MIB, check, equal
 from lib.vm import rdma, storage
 from lib.vm.attached import kill_node
-from lib.vm.rdma_pair import KEYS, Load
+from lib.vm.rdma_pair import Load
 from lib.vm.takeover import each, status
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '100'))
-AUTO, TLS = 'rdma=auto', f'tls-psk={KEYS}'
+AUTO = 'rdma=auto'
 
 
 def on_tcp(now):
@@ -144,15 +144,14 @@ def bench(lab):
 
 
 def test_faults():
-    load = Load(AUTO)
+    load = Load(AUTO, 'tls=off')
     bench(load.lab)
     suffer(load, 'plain')
-    load.reload(TLS)
-    load.until(lambda now: on_tcp(now) and (now['tls'] or {}).get('kernel'),
-               'kernel TLS is in use')
+    load.reload('rdma=off')
+    load.until(lambda now: on_tcp(now) and now['transport'] == 'tls',
+               'TLS is in use')
     load.primary.run(f'{rdma.REMOVE} && {rdma.ADD}')  # also with rdma=off
-    load.reload(TLS, AUTO)
-    load.until(lambda now: now['tls'] and not now['tls']['kernel'], 'GnuTLS')
+    load.reload(AUTO)
     suffer(load, 'TLS')
 
 

@@ -1,16 +1,14 @@
 """Two small machines with RDMA devices, and a pair under a checked history."""
 
 import time
-from pathlib import Path
 
-from lib import history, judge, keys, pair, rounds
+from lib import history, judge, pair, rounds
 from lib.pair import BLOCK, MIB, equal
 from lib.vm import debian, machines, rdma, storage
 from lib.vm.attached import kill_node
 from lib.vm.takeover import DEADLINE, each, status
 
 CONFIG = '/etc/node.conf'
-KEYS = '/etc/keys.psk'
 # Otherwise malloc keeps a varying number of freed buffers of 2 MiB.
 EXACT_MEMORY = 'MALLOC_MMAP_THRESHOLD_=131072'
 SIZE = 16 * MIB
@@ -23,10 +21,9 @@ class Machine(machines.Machine):
     cpu = debian.Machine.cpu
     kernel_options = debian.Machine.kernel_options
 
-    def prepare(self, key):
+    def prepare(self):
         rdma.install(self)
-        self.run(f'umask 077; cat >{KEYS}', data=key)
-        self.run('cp /bin/nbdkit /tmp/bridge && modprobe -a tls tcp_diag'
+        self.run('cp /bin/nbdkit /tmp/bridge && modprobe -a tcp_diag'
                  f' crc32_generic crc32c_generic rdma_ucm && {rdma.ADD}')
 
     def configure(self, *lines):
@@ -54,8 +51,7 @@ class Lab(machines.Lab):
 
     def start(self):
         super().start()
-        key = Path(keys.psk()).read_bytes()
-        each(self.nodes, lambda machine: machine.prepare(key))
+        each(self.nodes, Machine.prepare)
         return self
 
 
