@@ -72,7 +72,7 @@ def visit(both, kind, full, number):
 
 
 def run_visits(full):
-    both = ProxiedPair(size=BLOCKS * pair.BLOCK,
+    both = ProxiedPair(size=BLOCKS * pair.BLOCK, tls='off',
                        store=pair.make_directory('/dev/shm')).create()
     both.a.connect().pwrite(b'x' * pair.MIB, 0)
     for number, kind in enumerate(RESYNC):

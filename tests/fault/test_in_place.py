@@ -1,8 +1,9 @@
 """Large writes go straight into the primary's store when it is behind, and are
 sent from there.  The copies stay equal, and no peer gets later content.
 
-A stopped peer leaves the frames in its socket.  Over loopback those still refer
-to the primary's store, so an early overwrite would show as a bad checksum.
+A stopped peer leaves the frames in its socket.  With tls=off and over loopback,
+those still refer to the primary's store, so an early overwrite would show as a
+bad checksum.
 """
 
 import errno
@@ -94,10 +95,9 @@ def test_which_writes():
 
 
 def test_which_pairs():
-    key = pair.make_psk(pair.make_directory(), 'a', 'b')
     for count, parameters in (
             (1, {'spool': True}), (1, {'spool': True, 'spool_lag': 1}),
-            (1, {'compress': 'auto'}), (1, {'tls_psk': key}),
+            (1, {'compress': 'none'}), (1, {'tls': 'off'}),
             (0, {'store': pair.make_directory('/dev/shm')})):
         both = pair.Pair(**parameters).create()
         client, data = Client(both.a), CHANCE.randbytes(LARGE)
@@ -110,7 +110,7 @@ def test_which_pairs():
 
 def test_overlapping():
     """Changes wait for the acknowledgement, and keep their order."""
-    both = pair.Pair(deadline=60).create()
+    both = pair.Pair(deadline=60, tls='off').create()
     client, later = Client(both.a), CHANCE.randbytes(LARGE)
     for change, offset, result in (
             (write(BLOCK, later), BLOCK, later),
@@ -204,7 +204,7 @@ def unsent(both):
 
 def test_peer_dropped():
     """Before the writes end, the socket no longer refers to the store."""
-    both = pair.Pair(deadline=3).create()
+    both = pair.Pair(deadline=3, tls='off').create()
     client = Client(both.a)
     both.b.pause()
     count = 0

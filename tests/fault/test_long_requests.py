@@ -71,7 +71,7 @@ def test_zeroes_through_nbdkit():
 
 def test_pieces():
     """The peer gets short pieces, one at a time, however many zeroes wait."""
-    both = ProxiedPair(size=SIZE, lock='off', deadline=60).create()
+    both = ProxiedPair(size=SIZE, lock='off', tls='off', deadline=60).create()
     client, lengths = raw.Raw(both.a), []
 
     def look(frame):
@@ -113,7 +113,7 @@ def test_backlog_of_the_secondary():
     """Many zeroes arrive at once, as an older primary sends them.  The
     secondary acknowledges some before it has applied all.
     """
-    both = ProxiedPair(size=SIZE, lock='off', deadline=60).create()
+    both = ProxiedPair(size=SIZE, lock='off', tls='off', deadline=60).create()
     clients = [raw.Raw(both.a) for _ in range(SIZE // MIB)]
     kinds = []
 
@@ -136,7 +136,7 @@ def test_backlog_of_the_secondary():
 
 def test_longer_than_the_deadline():
     """A zero succeeds as long as the peer acknowledges each piece in time."""
-    both = ProxiedPair(size=SIZE, lock='off', deadline=2).create()
+    both = ProxiedPair(size=SIZE, lock='off', tls='off', deadline=2).create()
 
     def slowly(frame):
         if frame.kind == 'zero':

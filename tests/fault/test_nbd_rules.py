@@ -190,7 +190,7 @@ def test_large_and_small():
     """Large writes go to the partner whole, and piece by piece as long as
     another client has small ones; each counts once.
     """
-    both = ProxiedPair().create()
+    both = ProxiedPair(tls='off').create()
     large, small = raw.Raw(both.a), raw.Raw(both.a)
     seen, written = set(), both.a.get('counters')['writes']
     starts = range(0, LARGE, PIECE)

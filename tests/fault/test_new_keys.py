@@ -15,18 +15,42 @@ def renewed(busy, key):
         status['connection-state']) == ('tls', key, '', 'Connected'))
 
 
+def pinned(busy):
+    """Each node uses its own key, and has pinned its peer's."""
+    renewed(busy, None)
+    a, b = (node.get('tls') for node in busy.both.nodes)
+    pair.check(a['fingerprint'] and b['fingerprint'], f'no own keys: {a}, {b}')
+    equal((a['peer-fingerprint'], b['peer-fingerprint']),
+          (b['fingerprint'], a['fingerprint']), 'pins')
+    return a['fingerprint'], b['fingerprint']
+
+
+def test_own_keys():
+    busy = Busy(tls='off')
+    a, b = busy.both.nodes
+    pair.contains(busy.reload(b, tls=None), ['its own key'], 'reload')
+    pair.contains(b.get('trouble'), ['stays unencrypted', 'reload'], 'trouble')
+    busy.reload(a, tls=None)
+    pinned(busy)
+    busy.end()
+
+
 def test_psk():
+    """From the nodes' own keys to a file, to its second keys, and back."""
     busy, path = Busy(), keys.psk()
     a, b = busy.both.nodes
+    first = pinned(busy)
     for node in (a, b):
-        busy.reload(node, tls_psk=path, tls='on')
+        busy.reload(node, tls_psk=path)
     renewed(busy, 'b')
     pair.make_psk(os.path.dirname(path), 'a@2', 'b@2')
-    busy.reload(b, tls=None)
+    busy.reload(b)
     renewed(busy, 'b')  # the other node does not know the new one yet
-    busy.reload(a, tls=None)
+    busy.reload(a)
     renewed(busy, 'b@2')
-    equal(a.get('tls')['mode'], 'require', 'mode')
+    for node in (b, a):
+        busy.reload(node, tls_psk=None)
+    equal(pinned(busy), first, 'the keys')
     busy.end()
 
 
@@ -35,28 +59,11 @@ def test_certificates():
     a, b = busy.both.nodes
     ours, theirs = authority.issue('a'), authority.issue('b')
     busy.reload(b, tls_certificates=theirs, tls_peer='a')
-    pair.contains(b.get('trouble'), ['stays unencrypted', 'reload'], 'trouble')
+    pair.contains(b.get('trouble'), ['earlier keys', 'reload'], 'trouble')
     busy.reload(a, tls_certificates=ours, tls_peer='b')
     renewed(busy, None)
+    pair.check(a.get('tls')['expires'], 'no certificate is in use')
     busy.end()
-
-
-def test_by_restarts():
-    """Whichever of them is the only one that can dial."""
-    path = keys.psk()
-    for deaf in (0, 1):
-        both = pair.Pair(store=pair.make_directory('/dev/shm'), arbiter=False)
-        both.nodes[deaf].parameters['peer'] = f'127.0.0.1:{pair.free_port()}'
-        both.create()
-        for node, mode, transport in ((both.b, 'on', 'plain'),
-                                      (both.a, 'require', 'tls'),
-                                      (both.b, 'require', 'tls')):
-            node.terminate()
-            node.start(tls_psk=path, tls=mode)
-            both.wait_complete(both.a)
-            equal(node.get('transport'), transport, 'transport')
-        equal(both.a.get('counters')['resyncs-full'], 0, 'full resyncs')
-        both.stop()
 
 
 def test_wrong_file():
@@ -75,12 +82,12 @@ def test_wrong_file():
     both.a.wait(connection_state='Connected', transport='tls')
     configure(both.a, 'tls-psk = keys.psk\nflush = off\n')
     equal(both.a.twinlog('reload', expect=pair.DONE).stdout,
-          'reloaded; the keys were read (tls=require); '
-          'only a restart changes flush=\n', 'reload')
-    configure(both.a, '')
+          'reloaded; the keys were read; only a restart changes flush=\n',
+          'reload')
+    configure(both.a, 'tls = off\n')
     equal(both.a.twinlog('reload', expect=pair.DONE).stdout,
-          'reloaded; TLS is now off\n', 'reload')
+          'reloaded; TLS is off from the next connection\n', 'reload')
 
 
 if __name__ == '__main__':
-    pair.main(test_psk, test_certificates, test_by_restarts, test_wrong_file)
+    pair.main(test_own_keys, test_psk, test_certificates, test_wrong_file)

@@ -34,10 +34,7 @@ def test_arbiter_on_one():
     for node in both.nodes:
         node.start()
     for node in both.nodes:
-        pair.wait_for(lambda: node.get('disconnect-reason'), 'a reason')
-        pair.contains(node.get('disconnect-reason'),
-                      ['a has an arbiter', 'b has none', 'arbiter='],
-                      f'disconnect-reason of {node.name}')
+        node.kept_apart('a has an arbiter', 'b has none', 'arbiter=')
         node.says('a has an arbiter')
     pair.stays(lambda: all(node.get('connection-state') == 'Connecting'
                            for node in both.nodes), 0.5, 'not connected')

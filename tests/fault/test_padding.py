@@ -13,7 +13,7 @@ WRITES = ((4472, 8 * KIB), (300, 4 * KIB), (0, 4 * KIB), (1, 1), (0, 1),
 
 def run(**parameters):
     """For each of WRITES, the bytes of payload that were sent."""
-    both = proxy.ProxiedPair(compress='none', **parameters)
+    both = proxy.ProxiedPair(tls='off', compress='none', **parameters)
     sent = []
 
     def rule(frame):

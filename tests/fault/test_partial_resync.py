@@ -111,7 +111,8 @@ class Few(Roamer):
 
 def run_cuts(arbiter, busy):
     both = ProxiedPair(size=BLOCKS * pair.BLOCK, arbiter=arbiter, deadline=5,
-                       store=pair.make_directory('/dev/shm')).create()
+                       store=pair.make_directory('/dev/shm'),
+                       tls='off').create()
     copied = Copied(both.proxy)
     record = Record(BLOCKS)
     fill(both.a, record)

@@ -20,7 +20,7 @@ DEADLINE = 1.0
 
 def proxied(**parameters):
     parameters.setdefault('deadline', DEADLINE)
-    return ProxiedPair(size=BLOCKS * pair.BLOCK,
+    return ProxiedPair(size=BLOCKS * pair.BLOCK, tls='off',
                        store=pair.make_directory('/dev/shm'),
                        **parameters).create()
 

@@ -44,8 +44,7 @@ def fallbacks(tls):
             fill(site.a, site.history)
         site.recover(node)
     for node in site.both.nodes:
-        counted = node.get('rdma')['fallbacks']
-        check(abs(counted - ROUNDS) <= site.renewals(), f'{counted} fallbacks')
+        equal(node.get('rdma')['fallbacks'], ROUNDS, 'fallbacks')
     site.end()
 
 

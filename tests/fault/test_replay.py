@@ -14,7 +14,7 @@ class Tapped:
     def __init__(self, tls):
         self.seen = []
         self.both = proxy.ProxiedPair(
-            arbiter=False, deadline=30, tls_psk=keys.psk() if tls else None)
+            arbiter=False, deadline=30, tls=None if tls else 'off')
         self.both.a.parameters['peer'] = f'127.0.0.1:{pair.free_port()}'
         self.both.proxy.rule = self.note
         self.client = self.both.create().a.connect()
@@ -85,7 +85,7 @@ def test_connection():
 
 def test_downgrade():
     """However often TLS fails, neither node tries without it."""
-    both, kinds = proxy.ProxiedPair(tls_psk=keys.psk()), []
+    both, kinds = proxy.ProxiedPair(), []
 
     def rule(frame):
         kinds.append(frame.kind)

@@ -1,5 +1,6 @@
 """A link that is the limit, with the default of compress=: histories hold with
-compressed frames, TLS turns compression off, and the commands give advice.
+compressed frames, configured keys turn compression off, and the commands give
+advice.
 """
 
 import json
@@ -33,8 +34,7 @@ def until_saturated(load):
 
 def test_history():
     """Each fault comes while frames are compressed."""
-    load = Load(lambda both: both.limit('16mbit'), deadline=20,
-                compress='lz4' if 'TWINLOG_TLS' in os.environ else None)
+    load = Load(lambda both: both.limit('16mbit'), deadline=20)
     both, client = load.both, load.client
     for _ in range(3):
         until_compressed(client, both.a)
@@ -81,9 +81,7 @@ def test_advice():
     pair.check('warning' not in check(a, 786432), 'check warns at once')
     until_saturated(load)
 
-    advice = ['logbias=throughput']
-    if a.get('transport') == 'plain':
-        advice.append('compress=auto')
+    advice = ['logbias=throughput', 'compress=auto']
     contains(a.twinlog('status', expect=pair.DONE).stdout,
              ['link: saturated', *advice], 'status')
     contains(check(a, 786432), ['# warning: the replication link was saturated',
@@ -99,7 +97,7 @@ def test_advice():
     equal(b.get('link')['saturated-seconds'], 0, 'on the secondary')
 
 
-def test_tls():
+def test_configured_keys():
     load = Load(deadline=120, arbiter=False,
                 tls_psk=pair.make_psk(pair.make_directory(), 'a', 'b'))
     a = load.both.a
@@ -111,4 +109,4 @@ def test_tls():
 
 if __name__ == '__main__':
     requires_network()
-    pair.main(test_history, test_advice, test_tls)
+    pair.main(test_history, test_advice, test_configured_keys)

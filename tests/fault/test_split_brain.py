@@ -3,6 +3,8 @@ and a wrong assertion allow: nothing is overwritten until an operator says
 whose data is lost.  And a machine that is replaced by another.
 """
 
+import shutil
+
 from lib import pair
 from lib.proxy import ProxiedPair
 
@@ -103,8 +105,8 @@ def test_discard():
 
 
 def test_replaced_machine():
-    """Another node's name is not let in until forget-peer, and forget-peer
-    not while the old one is a member.
+    """Another node's name or key is not let in until forget-peer, and
+    forget-peer not while the old one is a member.
     """
     for arbiter in (True, False):
         both = pair.Pair(size='4M', arbiter=arbiter, deadline=1).create()
@@ -126,11 +128,12 @@ def test_replaced_machine():
                           {key: value for key, value in
                            both.b.parameters.items()
                            if key in ('size', 'deadline', 'arbiter')})
+        if arbiter:
+            shutil.copy(both.b.state + '.key', fresh.state + '.key')
         both.nodes[1] = both.b = fresh
         fresh.start()
-        pair.wait_for(lambda: fresh.get('disconnect-reason'), 'a reason')
-        pair.contains(fresh.get('disconnect-reason'),
-                      ['peer of a is node b, not c'], 'reason')
+        fresh.kept_apart('peer of a is node b, not c' if arbiter
+                         else 'pinned another key')
         pair.equal(fresh.get('disk-state'), 'Empty', 'data of c')
         pair.equal(both.a.get('role'), 'Primary', 'role of a')
         both.a.twinlog('forget-peer', expect=pair.DONE)

@@ -1,5 +1,5 @@
-"""Strangers at the mirror port of a pair with TLS get little memory, few lines
-of the log and no time, and the session stays.
+"""Strangers at the mirror port get little memory, few lines of the log and no
+time, and the session stays.
 
 TWINLOG_STRANGERS: how many come to test_memory (3000).
 """
@@ -17,7 +17,7 @@ GUESTS = 16
 
 
 def make():
-    return keys.Authority().equip(pair.Pair(size='4M', deadline=30))
+    return pair.Pair(size='4M', deadline=30)
 
 
 def sockets(both):
@@ -79,7 +79,7 @@ def test_long_handshake():
 
 def test_memory():
     """Every tenth has the peer's certificate, and gets as far as the core."""
-    both = make().create()
+    both = keys.Authority().equip(make()).create()
     right, sizes = keys.context(keys.of(both.b)), []
     for _ in range(5):
         for _ in range(STRANGERS // 5 * 9 // 10 // 60):

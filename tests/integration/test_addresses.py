@@ -33,7 +33,7 @@ def say(source, host, port, data):
 
 def test_other_address():
     """Closed before a byte is read: not even a good hello is answered."""
-    both = pair.Pair()
+    both = pair.Pair(tls='off')
     both.a.start()
     good = frames.hello()
     for data in (b'', good, b'rubbish' * 100):

@@ -4,6 +4,7 @@ complete in the end, with nothing left in its status of what was wrong.
 
 import os
 import re
+import shutil
 
 from lib import pair
 from lib.arbiter_disks import seed
@@ -125,6 +126,7 @@ def test_partner_of_another_name():
     both = pair.Pair(arbiter=False, deadline=1).create()
     both.b.kill()
     both.b.parameters.update(node='c', state=both.b.path('c.state'))
+    shutil.copy(both.b.state + '.key', both.b.path('c.state.key'))
     both.b.start()
     pair.wait_for(lambda: 'run twinlog forget-peer on node a' in said(both.b),
                   'c says who is to forget')

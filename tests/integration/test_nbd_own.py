@@ -338,7 +338,7 @@ def test_fio_verify():
 
 def test_round_trips():
     """A request across a multiple of 4 MiB takes no more frames than others."""
-    both, sent = proxy.ProxiedPair().create(), []
+    both, sent = proxy.ProxiedPair(tls='off').create(), []
     both.proxy.rule = lambda frame: sent.append(frame.kind) or proxy.PASS
     at, data = 4 * pair.MIB - pair.BLOCK, os.urandom(2 * pair.MIB)
     for own in (True, False):

@@ -3,7 +3,7 @@
 import json
 from pathlib import Path
 
-from lib import pair
+from lib import keys, pair
 from lib.pair import DONE, FAILED, contains, equal
 
 
@@ -102,7 +102,6 @@ RIGHT = (
     'spool@b = ~absent/spool',
     'status-group@b = absent',
     'watch-link@b = absent',
-    'tls-psk@b = /absent\ntls@b = on',
     'listen@a = 127.0.0.1:1\npeer@a = 127.0.0.2:1\n'
     'listen@b = [fe80::2%absent]:1, 127.0.0.2:1',
 )
@@ -129,7 +128,7 @@ def test_check_of_both():
             found, what = problems(lines, node), f'{lines!r} on {node}'
             equal(len(found), 1, what)
             contains(found[0], [cause, 'v.conf:1'], what)
-    for lines in RIGHT:
+    for lines in (*RIGHT, f'tls-psk@a = {keys.psk()}\ntls-psk@b = /absent'):
         equal(problems(lines, 'a'), [], lines)
     equal(len(problems('rdma@b = on\nlock@b = 2', 'a')), 2, 'two mistakes')
     for lines, word in (('auto-promote@b = on', 'arbiter=false'),

@@ -47,7 +47,7 @@ def bye_text(said):
 
 def lone_primary(**parameters):
     """Node a primary alone, with content; node b is not running."""
-    both = pair.Pair(arbiter=False, **parameters)
+    both = pair.Pair(arbiter=False, tls='off', **parameters)
     both.a.start()
     both.a.twinlog('create', '--alone', expect=pair.DONE)
     both.a.says('only copy')  # and none of these lines comes later
@@ -190,7 +190,7 @@ def test_silent_connections():
     """One that sends half a hello and waits does not keep the peer out, and
     is closed after a while.
     """
-    both = pair.Pair(deadline=1)
+    both = pair.Pair(deadline=1, tls='off')
     both.a.start()
     silent = []
     for data in (b'', frames.hello()[:30], frames.hello()[:100]):
@@ -208,7 +208,7 @@ def test_silent_connections():
 
 def test_garbage_beside_the_session():
     """While the pair is connected, rubbish beside it disturbs nothing."""
-    both = pair.Pair().create()
+    both = pair.Pair(tls='off').create()
     client = both.a.connect()
     for data in (os.urandom(1000), frames.hello(node='a'), frames.hello(
             volume='slog9')):
@@ -258,10 +258,7 @@ def mismatch(words, first, second, **both_parameters):
     both.a.start(**first)
     both.b.start(**second)
     for node in both.nodes:
-        pair.wait_for(lambda: node.get('disconnect-reason'),
-                      f'{node.name} tells a reason')
-        pair.contains(node.get('disconnect-reason'), words,
-                      f'disconnect-reason of {node.name}')
+        node.kept_apart(*words)
     # Logged once per change, not once per try: beside a warning of the start
     # and "refused", our reason and the peer's.
     pair.stays(lambda: all(len(node.log_lines()) <= 4 for node in both.nodes),
@@ -298,8 +295,7 @@ def test_two_histories():
     client = both.b.connect()
     client.pwrite(b'b' * 4096, 0)
     both.a.start()
-    pair.wait_for(lambda: both.b.get('disconnect-reason'), 'a reason')
-    pair.contains(both.b.get('disconnect-reason'), ['uuid'], 'reason')
+    both.b.kept_apart('uuid')
     pair.equal(both.b.get('role'), 'Primary', 'role of the one that serves')
     pair.equal(client.pread(4096, 0), b'b' * 4096, 'content')
     pair.check(both.b.get('connection-state') != 'Connected', 'connected')

@@ -44,8 +44,7 @@ def test_compress():
         b.start()
         busy.both.wait_complete(a)
         status = a.status()
-        equal(status['compress']['active'],
-              mode == 'auto' and status['transport'] == 'plain', 'active')
+        equal(status['compress']['active'], mode == 'auto', 'active')
         equal([status['parameters'][key]
                for key in ('compress', 'compress-auto')],
               ['none', mode == 'auto'], 'parameters')

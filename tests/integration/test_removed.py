@@ -69,6 +69,7 @@ def test_state():
             pair.equal(file.read(), good, 'the state file')
         pair.check(os.path.exists(node.state + '.lock'), 'no lock')
         pair.equal(node.get('trouble'), '', 'trouble')
+    node.says(node.state + '.key', 'has been restored')
     view = node.get('view')
     node.kill()
     node.start()

@@ -89,7 +89,7 @@ def test_refused():
 
 def test_rate():
     """Many reports make few frames, and no lines of --watch."""
-    both = proxy.ProxiedPair(size='1M').create()
+    both = proxy.ProxiedPair(size='1M', tls='off').create()
     seen = []
     both.proxy.rule = lambda frame: seen.append(frame[:2]) or proxy.PASS
     with subprocess.Popen([pair.TWINLOG, 'status', '--watch', '--json',
@@ -118,7 +118,7 @@ def forged(frame, payload):
 
 def test_malformed():
     """It changes nothing, and the session goes on."""
-    both = proxy.ProxiedPair(size='1M').create()
+    both = proxy.ProxiedPair(size='1M', tls='off').create()
     report(both.a, {'number': 0})
     arrives(both.b, number=0)
     connections = both.b.get('counters')['connections']
@@ -142,7 +142,7 @@ def test_malformed():
 
 
 def test_versions():
-    both = proxy.ProxiedPair(size='1M').create()
+    both = proxy.ProxiedPair(size='1M', tls='off').create()
     own = pair.run([pair.TWINLOG, '--version']).stdout.split()[1]
 
     def shows(theirs):
@@ -180,7 +180,8 @@ def test_versions():
 
 
 def test_no_sign_of_life():
-    both = proxy.ProxiedPair(size='1M', arbiter=False, deadline=1).create()
+    both = proxy.ProxiedPair(size='1M', tls='off', arbiter=False,
+                             deadline=1).create()
     # Both go on reporting, and hear nothing else.
     both.proxy.rule = lambda frame: \
         proxy.PASS if frame.kind == 'report' else proxy.DROP

@@ -67,9 +67,9 @@ def test_remedies():
     a, b = site.nodes
     said = a.setup(*site.words, '--no-wait').partition('[y/N]')[0]
     check(re.search(r'(?s)go wrong:\n- A power failure.*last seconds.*until '
-                    r'root.*\n- A machine resets.*hangs.*\n- Without TLS.*'
-                    r'after the setup.\nMake these changes', said), said)
-    lacks(said, 'Warning')
+                    r'root.*\n- A machine resets.*hangs.*\nMake these changes',
+                    said), said)
+    lacks(said, 'Warning', 'tls=off')
     lacks(risks(b, *a.for_peer()), 'spool=', 'on-log-loss=')
     spool, accept = re.findall(r'(?m)^    (\S+=\S+)  ', said)
     equal(spool, 'spool=/var/lib/twinlog/slog0.spool', 'the offer')
@@ -85,11 +85,8 @@ def test_remedies():
              ['last seconds'], 'with one spool')
     lacks(risks(a, *site.words, spool, 'spool-lag=0',
                 'on-spool-failure=freeze'), 'power')
-    key = a.write('psk', ''.join(f'{name}:{name * 64}\n' for name in 'ab'))
-    (a.root / 'psk').chmod(0o600)
-    lacks(risks(a, *site.words, f'tls-psk={key}'), 'TLS', 'tls')
-    contains(risks(a, *site.words, f'tls-psk={key}', 'tls=on'), ['tls=require'],
-             'with a fallback')
+    contains(risks(a, *site.words, 'tls=off'), ['With tls=off, every user'],
+             'with a plain link')
 
     a.begin(*site.words, spool, accept)
     b.setup(*a.for_peer())

@@ -129,6 +129,7 @@ def test_another_user():
     os.chmod(free, 0o777)
     for directory in (both.directory, node.directory):
         os.chmod(directory, 0o711)
+    node.start().terminate()  # the other user could not remove a new key
     options = ('-f', '-u', 'nobody')
     sockets = {key: os.path.join(free, key) for key in ('control', 'nbd')}
     refused(node, ['state=', node.state, 'user', 'denied'],
@@ -150,6 +151,7 @@ def test_disk_full_at_create():
     both.b.start()
     tiny = on_tiny_disk(both.a)
     both.a.wait(connection_state='Connected')
+    pinned = read(os.path.join(tiny, 'state'))
     filler = fill(tiny)
     since = len(both.a.log())
     answer = both.a.twinlog('create', expect=pair.FAILED)
@@ -161,8 +163,7 @@ def test_disk_full_at_create():
     pair.equal(status['role'], 'Secondary', 'role')
     pair.equal(status['view']['number'], 0, 'view')
     pair.equal(both.b.get('view')['number'], 0, 'view of the other')
-    pair.check(not os.path.exists(os.path.join(tiny, 'state')),
-               'half a state file')
+    pair.equal(read(os.path.join(tiny, 'state')), pinned, 'the state file')
     # With room it works.
     os.unlink(filler)
     both.a.twinlog('create', expect=pair.DONE)

@@ -8,6 +8,7 @@ import ssl
 
 from lib import frames, keys, pair
 from lib.pair import check, equal
+from lib.refusals import refused
 
 LONG_AGO = 'activation_date = "2020-01-01"\nexpiration_date = "2021-01-01"\n'
 
@@ -32,7 +33,7 @@ def mirrors(both):
 
 
 def test_psk():
-    both = pair.Pair(tls_psk=keys.psk(), tls_kernel='off', compress='lz4')
+    both = pair.Pair(tls_psk=keys.psk(), compress='lz4')
     mirrors(both)
     pair.contains(both.a.twinlog('status').stdout,
                   ['transport:tls cipher:AES-128-GCM key:'], 'status')
@@ -51,19 +52,9 @@ def test_certificates():
 
 
 def test_plain():
-    both = pair.Pair().start()
+    both = pair.Pair(tls='off').start()
     pair.contains(both.a.twinlog('status').stdout, ['transport:plain'],
                   'status')
-    check('tls-psk' not in both.a.log(), 'a warning on a cable of its own')
-
-
-def test_public_address():
-    """In a namespace that has no network at all."""
-    pair.requires_root()
-    node = pair.Pair().a
-    node.spawn(['unshare', '--net', *node.arguments(
-        listen='0.0.0.0:10810', peer='192.0.2.1:10810')])
-    node.says('warning', 'peer=192.0.2.1:10810', 'unencrypted', 'tls-psk=')
 
 
 def never_met(both):
@@ -102,10 +93,10 @@ def test_dials_another():
 
 def test_one_without():
     both = pair.Pair()
-    both.b.start(peer=f'127.0.0.1:{pair.free_port()}')
-    both.a.start(tls_psk=keys.psk())
+    both.b.start(tls='off', peer=f'127.0.0.1:{pair.free_port()}')
+    both.a.start()
     keys.turns_away(both.a, 'does not answer TLS')
-    both.b.says('TLS', 'give this node tls-psk=')
+    both.b.says('TLS', 'tls=off')
     never_met(both)
 
 
@@ -176,8 +167,8 @@ def test_wrong_parameters():
     def certificates(directory):
         return {'tls_certificates': directory, 'tls_peer': 'b'}
     for changes, words in (
-            ({'tls': 'require'}, 'needs keys'),
-            ({'tls': 'yes'}, 'off, on or require'),
+            ({'tls_peer': 'b'}, 'needs keys'),
+            ({'tls': 'on'}, 'off or require'),
             ({'tls_psk': good, 'tls_peer': 'a'}, 'own name'),
             ({'tls_psk': good, **certificates(ours)}, 'contradicts'),
             ({'tls_psk': good + 'x'}, 'No such file'),
@@ -191,14 +182,10 @@ def test_wrong_parameters():
             (certificates(mixed), 'does not belong to the key'),
             (certificates(shown), 'chmod'),
             (certificates(authority.issue('b')), 'does not name this node')):
-        result = pair.run(node.arguments(**changes))
-        equal((result.returncode, len(result.stderr.splitlines())), (1, 1),
-              f'status and lines of {result.stderr!r}')
-        pair.contains(result.stderr, [words], changes)
-        equal(os.listdir(node.directory), ['log'], 'files')
+        refused(node, [words], **changes)
 
 
 if __name__ == '__main__':
-    pair.main(test_psk, test_certificates, test_plain, test_public_address,
-              test_wrong_psk, test_dials_another, test_one_without,
-              test_wrong_caller, test_wrong_answerer, test_wrong_parameters)
+    pair.main(test_psk, test_certificates, test_plain, test_wrong_psk,
+              test_dials_another, test_one_without, test_wrong_caller,
+              test_wrong_answerer, test_wrong_parameters)

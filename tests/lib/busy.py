@@ -29,7 +29,8 @@ class Busy:
             f'echo $TWINLOG_OLD_PEER_ROLE $TWINLOG_PEER_ROLE >>{self.told}'
         self.lines = {
             node: {key: node.parameters.pop(key, None) for key in (
-                'listen', 'peer', 'deadline', 'arbiter', 'spool', 'rdma')}
+                'listen', 'peer', 'deadline', 'arbiter', 'spool', 'rdma',
+                'tls')}
             for node in self.both.nodes}
         for node in self.both.nodes:
             self.edit(node)

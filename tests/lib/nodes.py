@@ -300,6 +300,18 @@ class Node:
                              for line in self.log_lines(since)),
                  f'a line with {words} in the log of {self.name}', seconds)
 
+    def kept_apart(self, *words):
+        """Wait until its disconnect-reason has all WORDS.  Until the peer
+        answers, the reason is a failed attempt to connect.
+        """
+        with contextlib.suppress(Failure):
+            wait_for(lambda: all(
+                word.lower() in (self.get('disconnect-reason') or '').lower()
+                for word in words), 'the reason')
+            return
+        raise Failure(f'disconnect-reason of {self.name}: no {words} in'
+                      f' {self.get("disconnect-reason")!r}')
+
     def connect_control(self, control, seconds):
         end = time.monotonic() + seconds
         while True:

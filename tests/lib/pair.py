@@ -6,8 +6,6 @@ however it ends, the processes are gone and the directory too.
 
 A test imports this module alone.  It passes on what tests need of checks.py,
 harness.py and nodes.py.
-
-From the environment: TWINLOG_TLS=psk, where all pairs are to have TLS.
 """
 
 import os
@@ -94,8 +92,6 @@ class Pair:
                       f'{shlex.quote(self.arbiter_directory)}'
         if arbiter:
             parameters['arbiter'] = arbiter
-        if os.environ.get('TWINLOG_TLS') == 'psk':
-            parameters.setdefault('tls_psk', make_psk(self.directory, *names))
         self.ports = [free_port(host), free_port(host)]
         self.addresses = [address(host, port) for port in self.ports]
         self.nodes = []

@@ -4,7 +4,8 @@ of the mirror protocol what becomes of it.
 A rule is a function of a Frame.  It answers PASS, DROP, CUT (the connection
 ends instead of the frame), CUT_AFTER, or the bytes that go on instead.  It may
 sleep: then whatever follows in that direction is late too, as on a network.
-Rules run in threads of the proxy, one at a time.  With TLS they get records.
+Rules run in threads of the proxy, one at a time.  They get frames only from a
+pair with tls=off, and otherwise TLS records.
 """
 
 import collections

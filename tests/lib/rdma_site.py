@@ -8,11 +8,12 @@ from lib.rounds import work_until
 
 
 class Site(Busy):
-    """A busy pair with cards.  RULE is for a proxy in the TCP connection."""
+    """A busy pair with cards.  RULE is for a proxy in the TCP connection, which
+    reads frames and therefore turns TLS off."""
 
     nodes = ()  # whose logs are shown: those of the pair
 
-    def __init__(self, mode='auto', tls=False, rule=None, **parameters):
+    def __init__(self, mode='auto', tls=True, rule=None, **parameters):
         self.fabric = rdma.Fabric()
 
         def prepare(both):
@@ -21,20 +22,15 @@ class Site(Busy):
                 self.proxy = Proxy(both)
                 self.proxy.rule, self.stop = rule, self.proxy.stop
                 pair.stop_at_end(self)
-        if tls:
-            parameters['tls_psk'] = pair.make_psk(pair.make_directory(), *'ab')
+        if rule or not tls:
+            parameters['tls'] = 'off'
         super().__init__(prepare, rdma=mode, **parameters)
         if mode == 'auto':
             self.on_rdma()
         self.sessions = self.connections()
 
     def connections(self):
-        """Without the renewals that follow a reload with TLS."""
-        return [node.get('counters')['connections'] - self.renewals()
-                for node in self.both.nodes]
-
-    def renewals(self):
-        return self.b.log().count('renewed with the present keys')
+        return [node.get('counters')['connections'] for node in self.both.nodes]
 
     def work(self, condition, what):
         work_until(self.client, condition, what, 10, 0.003)

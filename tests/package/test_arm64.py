@@ -209,7 +209,7 @@ def large_pages():
 def test_arm64():
     same_runs()
     survives_kills()
-    survives_kills(tls_psk=pair.make_psk(pair.make_directory(), 'a', 'b'))
+    survives_kills(tls='off')
     large_pages()
 
 

@@ -96,12 +96,15 @@ def upgraded(debian, both, package):
     package, path = later(package), debian.path('/etc/twinlog/other.conf')
     for encoding in ('utf-8-sig', 'utf-16'):
         with open(path, 'w', encoding=encoding, newline='\r\n') as file:
-            file.write('Gone@b = on\n# dead = 1\nSIZE=1M\n tls-peer = a=b\n')
+            file.write('Gone@b = on\n# dead = 1\nSIZE=1M\n tls-peer = a=b\n'
+                       'tls-kernel = off\nTLS@a = on\n')
         output = install(debian, package, expect=100)
         pair.equal(re.findall(r'other.conf: .* parameter (\S+);', output),
-                   ['gone='], f'the refusal in {output}')
+                   ['gone=', 'tls-kernel='], f'the refusal in {output}')
+        pair.contains(output, ['other.conf: this release has no tls=on;'],
+                      'the refusal')
     with open(path, 'w') as file:
-        file.write('endpoints = the file of another program\n')
+        file.write('endpoints = the file of another program\ntls = on\n')
     debian.run('sh', '-c', """echo 'echo \\"version\\": \\"0.11.0\\"' >$0
                chmod +x $0""", '/usr/sbin/twinlog')
     pair.contains(install(debian, package, expect=100), ['before 0.12.0'],
@@ -128,7 +131,9 @@ def removed(debian, both):
     both.b.terminate()
     kept = ['/etc/twinlog/slog0-alpha.conf', '/etc/twinlog/slog0-beta.conf',
             '/var/lib/twinlog/slog0-alpha.state',
-            '/var/lib/twinlog/slog0-beta.state']
+            '/var/lib/twinlog/slog0-beta.state',
+            '/var/lib/twinlog/slog0-alpha.state.key',
+            '/var/lib/twinlog/slog0-beta.state.key']
     debian.run('apt-get', 'remove', '-y', 'twinlog')
     for path in kept:
         pair.check(debian.has(path), f'the removal deleted {path}')

@@ -48,7 +48,9 @@ def test_second():
     service.standby.power_cut()
     same_machine_returns(service)
     standby_is_reinstalled(service)
-    service.restart_standby()
+    service.standby.start()  # it has pinned the key of the old system
+    service.standby.wait(f'twinlog forget-peer {VOLUME}')
+    service.rejoins()
 
 
 # ---- Other faults in write-through ----

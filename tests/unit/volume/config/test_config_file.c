@@ -71,7 +71,7 @@ static const struct {
      "detection, on-hang, hang-timeout, watchdog, "
      "alert-mail, alert-command, alert-delay, "
      "tls, tls-psk, "
-     "tls-certificates, tls-peer, tls-kernel"},
+     "tls-certificates, tls-peer"},
     {"config = /x\n",
      "%s:1: unknown parameter \"config\"; there are size, name, node, listen, "
      "peer, control, status-group, nbd, state, store, spool, spool-lag, "
@@ -84,7 +84,7 @@ static const struct {
      "detection, on-hang, hang-timeout, watchdog, "
      "alert-mail, alert-command, alert-delay, "
      "tls, tls-psk, "
-     "tls-certificates, tls-peer, tls-kernel"},
+     "tls-certificates, tls-peer"},
     {"node = a\n\nnode = b\n", "%s:3: node=b: given twice, line 1 says node=a"},
     {"node = a\nnonsense\n", "%s:2: expected KEY = VALUE"},
     {"[open\n", "%s:1: expected KEY = VALUE"},
@@ -107,7 +107,7 @@ static const struct {
      "detection, on-hang, hang-timeout, watchdog, "
      "alert-mail, alert-command, alert-delay, "
      "tls, tls-psk, "
-     "tls-certificates, tls-peer, tls-kernel"},
+     "tls-certificates, tls-peer"},
     {"name = a\001b\n", "%s:1: name=: the value holds a control character"},
 };
 

@@ -273,7 +273,7 @@ static const struct {
      "detection, on-hang, hang-timeout, watchdog, "
      "alert-mail, alert-command, alert-delay, "
      "tls, tls-psk, "
-     "tls-certificates, tls-peer, tls-kernel, config"},
+     "tls-certificates, tls-peer, config"},
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
     {"spool-lag", "60.000001", "spool-lag=60.000001: " LAG_ALLOWED},
     {"on-spool-failure", "fail",
