@@ -12,6 +12,13 @@ frame_received (struct tl_core *c, const struct tl_event *event)
   struct tl_uuid uuid;
   struct tl_view view;
 
+  /* K1: the pin may be newer than this connection, but not than a session. */
+  if (id != c->session &&
+      !tl_pin_admits (&c->record.pin, &event->frame.proof)) {
+    close_conn (c, id, NOT_PINNED);
+    conn_ended (c, TL_WARNING, id, NOT_PINNED);
+    return;
+  }
   if (f->type == TL_HELLO) {
     conn_hello (c, id, f, payload, &event->frame.proof);
     return;
