@@ -77,7 +77,6 @@ void
 pin_stored (struct tl_core *c)
 {
   const struct tl_proof proof = {.key = c->record.pin.key};
-  uint32_t unpinned = c->session;
 
   c->pin.refusal = TL_KEY_ACCEPTED;
   if (proof.key[0] == '\0') {
@@ -87,12 +86,12 @@ pin_stored (struct tl_core *c)
     return;
   }
   say (c, "pinned the peer's key %s", proof.key);
+  /* K1, K3: whoever is still connected has not shown this key. */
+  session_close (c, TL_NOTICE, false,
+                 "the connection is older than the pinned key");
   for (unsigned i = 0; i < c->pin.n_held; i++)
     if (awaits_hello (c, c->pin.held[i].conn))
       hello_take (c, &c->pin.held[i], &proof);
-  /* K3: whoever is still connected has not shown this key. */
-  if (c->session == unpinned)
-    session_end (c, true, "the connection is older than the pinned key");
 }
 
 /* The pin may be durable all the same.  Its owner has got nothing, and the next
