@@ -81,7 +81,7 @@ agree_not_stored (struct tl_core *c)
   /* Nobody was asked yet, and nobody told. */
   bool nowhere =
       c->agree.stage == STAGE_STORE_PROPOSAL || kind == KIND_FORGET ||
-      kind == KIND_DISCARD ||
+      kind == KIND_DISCARD || kind == KIND_PIN ||
       (!c->config.arbiter && (kind == KIND_PROMOTE || kind == KIND_CREATE ||
                               kind == KIND_HANDOVER || kind == KIND_JOIN));
   bool view = c->agree.stage == STAGE_STORE_VIEW;
@@ -95,7 +95,7 @@ agree_not_stored (struct tl_core *c)
     agree_put_off_again (c);
     agree_idle (c);
     next_told (c);
-  } else if (kind == KIND_PIN) {
+  } else if (kind == KIND_PIN && c->pending.pin.key[0] != '\0') {
     pin_not_stored (c);
   } else if (kind == KIND_PROVE) {
     bool asked = c->agree.peer_takes;

@@ -100,7 +100,7 @@ pin_stored (struct tl_core *c)
 void
 pin_not_stored (struct tl_core *c)
 {
-  agree_abort (c, TL_FAILED, "%s", c->trouble);
+  agree_idle (c);
   for (unsigned i = 0; i < c->pin.n_held; i++)
     if (awaits_hello (c, c->pin.held[i].conn))
       conn_refuse (c, TL_WARNING, c->pin.held[i].conn,
