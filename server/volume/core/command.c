@@ -150,7 +150,7 @@ agreed_too_late (struct tl_core *c)
 static void
 switchover_too_late (struct tl_core *c)
 {
-  bool idle = c->agree.stage == STAGE_IDLE;
+  bool idle = !is_agreeing (c);
 
   if (c->draining || c->role != TL_PRIMARY)
     reply (c, WAIT_SWITCHOVER, TL_TIMED_OUT,

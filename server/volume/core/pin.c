@@ -42,6 +42,13 @@ is_pinning (const struct tl_core *c)
   return c->agree.stage != STAGE_IDLE && c->agree.kind == KIND_PIN;
 }
 
+/* Is anything under way but a pin, which concerns no view and no role? */
+bool
+is_agreeing (const struct tl_core *c)
+{
+  return c->agree.stage != STAGE_IDLE && !is_pinning (c);
+}
+
 /* KEY is empty to forget the pin. */
 void
 pin_store (struct tl_core *c, const char *key)

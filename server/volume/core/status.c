@@ -156,7 +156,7 @@ suspended (const struct tl_core *c, struct tl_status *s)
     snprintf (
         s->suspended_reason, sizeof s->suspended_reason,
         "switchover: new requests fail, and requests in flight are draining");
-  else if (c->agree.stage != STAGE_IDLE && !is_pinning (c))
+  else if (is_agreeing (c))
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "view %" PRIu64 " is not agreed yet%s%.180s",
               c->agree.view.number, c->trouble[0] != '\0' ? ": " : "",
