@@ -29,6 +29,9 @@ try_text (const char *text, size_t length, const json_t *file)
   HOLDS (tl_name_valid (record.volume) && tl_name_valid (record.node));
   HOLDS (tl_view_valid (&record.view) && tl_view_valid (&record.proposal));
   HOLDS (record.size > 0 && record.size % TL_BLOCK == 0);
+  HOLDS (record.pin.plain ==
+         (json_integer_value (json_object_get (file, "version")) < 5));
+  HOLDS (!record.pin.key[0] || tl_fingerprint_valid (record.pin.key));
   printed = tl_record_print (&record, &why);
   HOLDS (printed);
   again = json_loads (printed, 0, NULL);
@@ -75,7 +78,8 @@ seed (const struct tl_record *record)
 void
 fuzz_seeds (void)
 {
-  struct tl_record record = {.volume = "v", .node = "a", .size = 1 << 20};
+  struct tl_record record = {
+      .volume = "v", .node = "a", .size = 1 << 20, .pin.plain = true};
 
   seed (&record);
   record.uuid.bytes[0] = 1;
@@ -91,4 +95,10 @@ fuzz_seeds (void)
     if (i <= 3 || i > TL_HISTORY)
       seed (&record);
   }
+  record.n_history = 1;
+  record.pin.plain = false;
+  seed (&record);
+  memset (record.pin.key, 'k', TL_FINGERPRINT_SIZE - 2);
+  record.pin.key[TL_FINGERPRINT_SIZE - 2] = '=';
+  seed (&record);
 }

@@ -5,6 +5,7 @@
 #include "lib/host.h"
 #include "node/shared.h"
 #include "spool/spool.h"
+#include "state/record.h"
 #include "state/state.h"
 #include "store/store.h"
 
@@ -16,6 +17,7 @@
 #define INCARNATION UINT64_C (0xfedcba9876543210)
 #define PEER_INCARNATION UINT64_C (0x1111222233334444)
 #define SPOOL_ID UINT64_C (0x8123456789abcdef)
+#define PEER_KEY "0123456789abcdefghijklmnopqrstuvwxyzABCDE+/="
 #define POSITION UINT64_C (5000000022)
 
 static char error[1024];
@@ -63,6 +65,21 @@ load_state (const char *sample)
   return record;
 }
 
+/* The release that wrote SAMPLE can still read it after a write. */
+static void
+check_written_back (const char *sample, const struct tl_record *record)
+{
+  FILE *file = fopen (unpack (sample, "slog0.state"), "re");
+  const char *why;
+  char bytes[4096] = "", *text = tl_record_print (record, &why);
+
+  ck_assert (file && text && fread (bytes, 1, sizeof bytes - 1, file) > 0);
+  ck_assert_msg (strncmp (bytes, text, strlen (text)) == 0, "%s differs",
+                 sample);
+  fclose (file);
+  free (text);
+}
+
 static void
 check_state (const char *sample, unsigned version)
 {
@@ -86,6 +103,9 @@ check_state (const char *sample, unsigned version)
     ck_assert_uint_eq (record.waived[i].id, VIEW_ID (14 + i));
   }
   ck_assert_uint_eq (record.spool, version >= 3 ? SPOOL_ID : 0);
+  ck_assert_str_eq (record.pin.key, version >= 5 ? PEER_KEY : "");
+  ck_assert_int_eq (record.pin.plain, version < 5);
+  check_written_back (sample, &record);
 }
 
 START_TEST (state_files)
@@ -94,6 +114,7 @@ START_TEST (state_files)
   check_state ("state-2", 2);
   check_state ("state-3", 3);
   check_state ("state-4", 4);
+  check_state ("state-5", 5);
 }
 END_TEST
 

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #define NOBODY 65534
+#define KEY "0123456789abcdefghijklmnopqrstuvwxyzABCDE+/="
 
 static char error[512];
 
@@ -37,6 +38,7 @@ make_record (unsigned n)
                              .incarnation = UINT64_MAX,
                              .peer_view = UINT64_C (0x8000000000000001),
                              .peer = "b.example-2",
+                             .pin.key = KEY,
                              .n_history = n};
 
   make_view (&record.view, 1000);
@@ -64,6 +66,8 @@ check_equal (const struct tl_record *a, const struct tl_record *b)
   ck_assert_uint_eq (a->n_waived, b->n_waived);
   ck_assert_mem_eq (a->waived, b->waived, sizeof a->waived);
   ck_assert_uint_eq (a->spool, b->spool);
+  ck_assert_str_eq (a->pin.key, b->pin.key);
+  ck_assert_int_eq (a->pin.plain, b->pin.plain);
 }
 
 static void
@@ -124,7 +128,7 @@ START_TEST (round_trip)
 }
 END_TEST
 
-/* With N waived views. */
+/* Of a release without keys, with N waived views. */
 static struct tl_record
 make_waiving (unsigned n)
 {
@@ -133,6 +137,7 @@ make_waiving (unsigned n)
   for (unsigned i = 0; i < n; i++)
     record.waived[i] = (struct tl_past){1001 + i, UINT64_MAX - i};
   record.n_waived = n;
+  record.pin = (struct tl_pin){.plain = true};
   return record;
 }
 
@@ -191,11 +196,12 @@ START_TEST (fields_of_another_version)
   struct tl_record out;
   const char *why;
 
-  for (unsigned i = 0; i < 4; i++) {
+  for (unsigned i = 0; i < 8; i++) {
     struct tl_record in = make_waiving (i % 2);
     char *text, *at;
 
-    in.spool = i / 2;
+    in.spool = i / 2 % 2;
+    in.pin.plain = i < 4;
     text = tl_record_print (&in, &why);
     ck_assert_ptr_nonnull (text);
     at = strstr (text, "\"version\": ") + strlen ("\"version\": ");
@@ -208,6 +214,25 @@ START_TEST (fields_of_another_version)
                         same ? 0 : -1);
       *at = was;
     }
+    free (text);
+  }
+}
+END_TEST
+
+/* K3: an empty pin must not come back as a record that admits a plain peer. */
+START_TEST (pin_needs_version_5)
+{
+  for (unsigned i = 0; i < 8; i++) {
+    struct tl_record in = make_waiving (i % 2), out;
+    const char *why;
+    char *text;
+
+    in.spool = i / 2 % 2;
+    in.pin = i < 4 ? (struct tl_pin){0} : (struct tl_pin){.key = KEY};
+    text = tl_record_print (&in, &why);
+    ck_assert (text && strstr (text, "\"version\": 5"));
+    ck_assert_int_eq (tl_record_parse (text, strlen (text), &out, &why), 0);
+    check_equal (&in, &out);
     free (text);
   }
 }
@@ -260,7 +285,7 @@ START_TEST (not_a_state_file)
       {"[]", "not a state file"},
       {"{\"format\": \"other\"}", "not a state file"},
       {"{\"format\": \"twinlog-state\"}", "version"},
-      {"{\"format\": \"twinlog-state\", \"version\": 5}", "version"},
+      {"{\"format\": \"twinlog-state\", \"version\": 6}", "version"},
       {"{\"format\": \"twinlog-state\", \"version\": 1}", "incomplete"},
       {"{\"format\": \"twinlog-state\", \"version\": 1, \"record\": {}, "
        "\"checksum\": \"0000000000000000\"}",
@@ -359,7 +384,7 @@ START_TEST (invalid_record_is_not_saved)
   struct tl_record good = make_record (3), bad, out;
 
   save (path, &good);
-  for (int i = 0; i < 11; i++) {
+  for (int i = 0; i < 14; i++) {
     bad = good;
     switch (i) {
     case 0:
@@ -391,6 +416,15 @@ START_TEST (invalid_record_is_not_saved)
       break;
     case 9:
       memset (&bad.uuid, 0, sizeof bad.uuid);
+      break;
+    case 10:
+      bad.pin.plain = true;
+      break;
+    case 11:
+      bad.pin.key[3] = '-';
+      break;
+    case 12:
+      bad.pin.key[TL_FINGERPRINT_SIZE - 2] = '\0';
       break;
     default:
       bad.view.number = UINT64_MAX;
@@ -582,6 +616,7 @@ START_TEST (marks)
                                .size = 4096,
                                .uuid = {{1}},
                                .spool = k & 1,
+                               .pin.plain = true,
                                .waived = {{5, 5}},
                                .n_waived = k >> 1 & 1},
                      read;
@@ -606,8 +641,9 @@ START_TEST (marks)
 END_TEST
 
 UNIT_MAIN ("state", marks, round_trip, later_versions,
-           files_of_earlier_releases, fields_of_another_version, never_created,
-           no_file, not_a_file, not_a_state_file, too_long, truncated_anywhere,
+           files_of_earlier_releases, fields_of_another_version,
+           pin_needs_version_5, never_created, no_file, not_a_file,
+           not_a_state_file, too_long, truncated_anywhere,
            every_flipped_bit_is_refused, edited_by_hand,
            invalid_record_is_not_saved, missing_directory,
            left_over_from_a_crash, failed_save_leaves_nothing, not_writable,
