@@ -1,7 +1,7 @@
 /* One core, and a peer that says anything that is well formed.  The checks are
  * those of unit/volume/core/strange: what the core does is within the volume,
- * what it says and stores is well formed, and every client and operator gets an
- * answer.
+ * what it says and stores is well formed, rules K1 to K3 hold, and every client
+ * and operator gets an answer.
  *
  * Input: `enum how` 1, then events: `enum what` 1, and what that reads.
  */
@@ -14,7 +14,15 @@
 
 #define EVENTS 400
 
-enum how { ARBITER = 1, AUTOMATIC = 2, PRIMARY = 4, EMPTY = 8, NEW = 16 };
+enum how {
+  ARBITER = 1,
+  AUTOMATIC = 2,
+  PRIMARY = 4,
+  EMPTY = 8,
+  NEW = 16,
+  PINNED = 32,
+  PLAIN = 64
+};
 
 enum what {
   CONNECT,
@@ -25,12 +33,14 @@ enum what {
   REQUEST,
   COMMAND,
   OUTSIDE, /* state file and arbiter answer */
+  REFUSED,
+  TURN, /* to another connection */
   WAIT,
   WHATS
 };
 
 struct life life;
-static struct conn *conn; /* the newest */
+static struct conn *conn; /* that the peer speaks on */
 static uint32_t ids;
 
 /* ---- In the place of Check, which works only under its own main ---- */
@@ -67,14 +77,17 @@ closes (void)
 }
 
 static void
-connects (bool dialled)
+connects (unsigned number)
 {
+  bool dialled = number & 1 && life.dialling;
+
   conn = &life.conns[++ids % CONNS];
   closes ();
-  *conn = (struct conn){.id = ids, .dialled = dialled};
+  *conn = (struct conn){
+      .id = ids, .dialled = dialled, .proof = proof_of (number >> 1)};
   life.dialling &= !dialled;
-  happens (
-      (struct tl_event){.type = TL_EV_CONNECTED, .connected = {ids, dialled}});
+  happens ((struct tl_event){.type = TL_EV_CONNECTED,
+                             .connected = {ids, dialled, conn->proof}});
 }
 
 /* Session, view and sequence are given as how far they are from the present. */
@@ -105,6 +118,7 @@ says (struct tl_reader *in)
   HOLDS (payload);
   memcpy (payload, bytes.at, bytes.left);
   event.frame.id = conn->id;
+  event.frame.proof = conn->proof;
   event.frame.frame = &frame;
   event.frame.payload = payload;
   happens (event);
@@ -171,7 +185,7 @@ next (struct tl_reader *in)
 {
   switch (tl_get (in, 1) % WHATS) {
   case CONNECT:
-    connects (tl_get (in, 1) & 1 && life.dialling);
+    connects ((unsigned)tl_get (in, 1));
     break;
   case CLOSE:
     closes ();
@@ -194,6 +208,12 @@ next (struct tl_reader *in)
     break;
   case OUTSIDE:
     outside (tl_get (in, 1) % (TL_ANSWER_UNKNOWN + 1));
+    break;
+  case REFUSED:
+    refuses ((unsigned)tl_get (in, 1));
+    break;
+  case TURN:
+    conn = &life.conns[tl_get (in, 1) % CONNS];
     break;
   default:
     life.lone.now += tl_get (in, 1) * 10000;
@@ -223,6 +243,10 @@ set_up (unsigned how)
     l->hello.view = l->record.view;
     l->hello.role = TL_SECONDARY;
   }
+  if (how & PINNED)
+    strcpy (l->record.pin.key, PEER_KEY);
+  else
+    l->record.pin.plain = how & PLAIN;
   l->core = tl_core_new (&l->config, how & NEW ? NULL : &l->record);
   HOLDS (l->core);
 }
@@ -262,6 +286,60 @@ seed_frame (unsigned type, const void *payload, size_t length)
   seed_bytes (then, sizeof then);
 }
 
+static void
+seed_event (enum what what, unsigned number)
+{
+  seed_number (what, 1);
+  seed_number (number, 1);
+}
+
+static void
+seed_hello (void)
+{
+  unsigned char bytes[TL_SMALL_MAX];
+  size_t length = tl_hello_encode (&life.lone.hello, bytes);
+
+  seed_event (FRAME, TL_HELLO);
+  seed_number (0, 8);
+  seed_number (0, 4);
+  seed_number (length, 2);
+  seed_bytes (bytes, length);
+}
+
+/* The node's call is taken with proof number FIRST, whose hello comes before
+ * the peer's, during the write of its pin, or afterwards.  Then the peer is
+ * forgotten for a stranger.
+ */
+static void
+seed_pin (unsigned how, unsigned first, unsigned when)
+{
+  enum tl_answer result = how & PRIMARY ? TL_ANSWER_UNKNOWN : TL_ANSWER_DONE;
+
+  set_up (how);
+  seed_number (how, 1);
+  seed_event (CONNECT, first << 1 | 1);
+  if (when == 0)
+    seed_hello ();
+  seed_event (CONNECT, 1 << 1);
+  seed_hello ();
+  seed_event (TURN, 1);
+  if (when == 1)
+    seed_hello ();
+  seed_event (OUTSIDE, result);
+  seed_hello ();
+  seed_number (ANSWER, 1);
+  seed_number (CLOSE, 1);
+  seed_event (REFUSED, 0);
+  seed_event (COMMAND, TL_CMD_FORGET_PEER);
+  seed_event (OUTSIDE, result);
+  seed_event (CONNECT, 2 << 1);
+  seed_hello ();
+  seed_event (OUTSIDE, TL_ANSWER_DONE);
+  seed_event (CONNECT, 3 << 1);
+  seed_end ();
+  lone_free (&life.lone);
+}
+
 void
 fuzz_seeds (void)
 {
@@ -288,4 +366,9 @@ fuzz_seeds (void)
     seed_end ();
     lone_free (l);
   }
+  for (unsigned i = 0; i < 9; i++)
+    seed_pin (PLAIN, 1 + i / 3, i % 3);
+  seed_pin (PRIMARY, 1, 1);
+  seed_pin (PRIMARY | PINNED, 1, 0);
+  seed_pin (NEW, 2, 2);
 }

@@ -87,7 +87,7 @@ lone_give (struct lone *l, struct tl_frame frame, const void *payload)
                            .frame = {.id = l->conn,
                                      .frame = &frame,
                                      .payload = payload,
-                                     .proof.node = l->identity}};
+                                     .proof = l->proof}};
 
   lone_step (l, &event);
 }
@@ -96,7 +96,7 @@ void
 lone_hello (struct lone *l)
 {
   struct tl_event event = {.type = TL_EV_CONNECTED,
-                           .connected = {.id = l->conn}};
+                           .connected = {.id = l->conn, .proof = l->proof}};
   struct tl_frame frame = {.type = TL_HELLO};
   unsigned char bytes[TL_SMALL_MAX];
 

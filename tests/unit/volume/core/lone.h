@@ -7,6 +7,8 @@
 #include "core/core.h"
 
 #define LONE_BLOCKS 8192u
+#define PEER_KEY "PeerPeerPeerPeerPeerPeerPeerPeerPeerPeerPee="
+#define OTHER_KEY "OtherOtherOtherOtherOtherOtherOtherOtherOth="
 
 struct lone {
   struct tl_core *core;
@@ -18,7 +20,7 @@ struct lone {
   struct tl_map allocated;
   struct tl_update update; /* of the last step */
   uint32_t conn;           /* that the peer speaks on: 1, or what a test says */
-  const char *identity;    /* who the peer has proved to be, or NULL */
+  struct tl_proof proof;   /* of that connection */
   uint64_t now;
 };
 

@@ -14,6 +14,20 @@
 enum { LIVES = 100, STEPS = 2000 };
 
 struct life life;
+static bool has_keys;
+
+/* Mostly what the node admits, so that it gets beyond the handshake. */
+static struct tl_proof
+some_proof (void)
+{
+  if (!has_keys)
+    return proof_of (0);
+  if (percent (30))
+    return proof_of ((unsigned)below (4));
+  if (life.pin.plain)
+    return proof_of (3);
+  return proof_of (strcmp (life.pin.key, OTHER_KEY) == 0 ? 2 : 1);
+}
 
 /* OURS: the core has dialled. */
 static void
@@ -21,7 +35,8 @@ connects (bool ours)
 {
   static uint32_t ids;
   struct conn *conn = &life.conns[below (CONNS)];
-  struct tl_event event = {.type = TL_EV_CONNECTED, .connected = {++ids, ours}};
+  struct tl_event event = {.type = TL_EV_CONNECTED,
+                           .connected = {++ids, ours, some_proof ()}};
 
   if (ours)
     life.dialling = false;
@@ -31,7 +46,8 @@ connects (bool ours)
       happens (event);
     return;
   }
-  *conn = (struct conn){.id = ids, .dialled = ours};
+  *conn =
+      (struct conn){.id = ids, .dialled = ours, .proof = event.connected.proof};
   happens (event);
   if (!ours && conn->id != 0)
     peer_greets (conn);
@@ -175,6 +191,8 @@ anything (void)
     restores ();
   else if (what < 980 && life.dialling)
     connects (true);
+  else if (what >= 995 && has_keys)
+    refuses ((unsigned)below (4));
   else
     happens ((struct tl_event){.type = TL_EV_TIME});
 }
@@ -227,6 +245,11 @@ begin (uint64_t seed)
     view->n_members = 1;
     strcpy (view->members[0], view->primary);
   }
+  has_keys = seed % 2;
+  if (has_keys && percent (30))
+    strcpy (l->record.pin.key, PEER_KEY);
+  else if (has_keys)
+    l->record.pin.plain = percent (70);
   l->core = tl_core_new (&l->config, known ? &l->record : NULL);
   ck_assert_ptr_nonnull (l->core);
   happens ((struct tl_event){.type = TL_EV_START});

@@ -61,7 +61,7 @@ START_TEST (other_releases_are_refused)
     const struct tl_action *bye;
 
     lone_init (&l);
-    l.identity = "b";
+    l.proof.node = "b";
     l.hello.version_max = version;
     l.hello.features = version == 5 ? 32 : 0;
     lone_start (&l);
@@ -185,7 +185,7 @@ START_TEST (hello_is_of_who_has_the_key)
 {
   for (unsigned right = 0; right < 2; right++) {
     lone_init (&l);
-    l.identity = right ? "b" : "c";
+    l.proof.node = right ? "b" : "c";
     lone_start (&l);
     lone_hello (&l);
     ck_assert_ptr_nonnull (lone_sent (&l, right ? TL_HELLO : TL_BYE));

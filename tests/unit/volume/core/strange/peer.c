@@ -175,6 +175,7 @@ say (const struct conn *conn, struct tl_frame frame, unsigned char *bytes)
   if (tl_frame_decode (&frame, header, life.lone.config.size) != NULL)
     return;
   event.frame.id = conn->id;
+  event.frame.proof = conn->proof;
   event.frame.frame = &frame;
   event.frame.payload = bytes;
   happens (event);

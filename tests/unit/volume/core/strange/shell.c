@@ -13,6 +13,32 @@ find (uint32_t id)
   return NULL;
 }
 
+struct tl_proof
+proof_of (unsigned number)
+{
+  static const struct tl_proof proofs[] = {
+      {0}, {.key = PEER_KEY}, {.key = OTHER_KEY}, {.plain = true}};
+
+  return proofs[number % 4];
+}
+
+void
+refuses (unsigned number)
+{
+  happens ((struct tl_event){
+      .type = TL_EV_REFUSED,
+      .refused = {number & 1 ? PEER_KEY : OTHER_KEY, number & 2}});
+}
+
+/* Without tl_pin_admits, which is under test. */
+static bool
+is_entitled (const struct tl_proof *proof)
+{
+  if (proof->key != NULL && life.pin.key[0] != '\0')
+    return strcmp (proof->key, life.pin.key) == 0;
+  return !proof->plain || life.pin.plain;
+}
+
 static void
 check_range (uint64_t offset, uint64_t length)
 {
@@ -78,6 +104,10 @@ sends (const struct tl_action *action)
   }
   if (conn == NULL)
     return;
+  ck_assert_msg (is_entitled (&conn->proof), "K1: a stranger gets %s",
+                 tl_frame_name (frame.type));
+  ck_assert_msg (frame.session == 0 || !conn->proof.key || life.pin.key[0],
+                 "K2: a session begins before the pin is stored");
   conn->ready |= frame.type == TL_BITMAP;
   said->conn = conn;
   said->id = conn->id;
@@ -97,6 +127,12 @@ check_record (const struct tl_record *record)
   ck_assert (tl_view_valid (&record->view));
   ck_assert (tl_view_valid (&record->proposal));
   ck_assert (record->view.number == 0 || !tl_uuid_zero (&record->uuid));
+  ck_assert_msg (record->pin.plain == (life.pin.plain && !record->pin.key[0]),
+                 "K3: only the first pin changes whether plain is admitted");
+  ck_assert_msg (!record->pin.key[0] ||
+                     is_entitled (&(struct tl_proof){.key = record->pin.key}),
+                 "K1: another key replaces the pin");
+  life.next_pin = record->pin;
 }
 
 static void
@@ -177,11 +213,19 @@ step (struct tl_event *event)
   struct lone *l = &life.lone;
   struct tl_request *next;
 
+  if (event->type == TL_EV_START)
+    life.pin = *tl_core_pin (l->core);
+  if (event->type == TL_EV_STORED && event->stored.ok)
+    life.pin = life.next_pin;
   event->now = l->now;
   event->random = rng_next (&life.rng) | 1;
   tl_core_step (l->core, event, &l->update);
   for (unsigned i = 0; i < l->update.n; i++)
     carry_out (&l->update.actions[i], event);
+  if (event->type == TL_EV_CONNECTED && !is_entitled (&event->connected.proof))
+    ck_assert_msg (!find (event->connected.id), "K1: a stranger stays");
+  if (event->type == TL_EV_FRAME && !is_entitled (&event->frame.proof))
+    ck_assert_msg (!find (event->frame.id), "K1: a stranger is heard");
   for (struct tl_request *r = l->update.done; r != NULL; r = next) {
     struct client *client = (struct client *)r;
 

@@ -13,6 +13,7 @@ enum { REQUESTS = 256, CONNS = 4, SAID = 32 };
 struct conn {
   uint32_t id; /* 0: none */
   bool dialled;
+  struct tl_proof proof;
   bool ready;        /* one side has sent a bitmap */
   uint64_t session;  /* of what the peer says on it, */
   uint64_t sequence; /* its last frame in order, */
@@ -42,6 +43,7 @@ struct life {
   bool dialling, storing, asking; /* the core waits for the event */
   bool spooling, restoring;       /* ... and for these, with a spool */
   struct tl_moment moment;        /* that is on its way there; id 0: none */
+  struct tl_pin pin, next_pin;    /* in the state file, and on its way there */
   struct tl_view asked;           /* of the arbiter, last */
   uint64_t commands;              /* not answered yet, a bit for each token */
 };
@@ -61,9 +63,19 @@ percent (unsigned n)
 }
 
 /* Tell the core, and hold it to core.h: what it asks for is possible, and what
- * it says is well formed.  It also gets the steps that it wants at once.
+ * it says is well formed, and rules K1 to K3 hold.  It also gets the steps that
+ * it wants at once.
  */
 void happens (struct tl_event event);
+
+/* What a connection has proved, by a NUMBER: nothing to prove, PEER_KEY,
+ * OTHER_KEY, or plain.  The shell's check may be older than the pin, so the
+ * core gets them all.
+ */
+struct tl_proof proof_of (unsigned number);
+
+/* The shell reports a refusal of either key, at either end, by a NUMBER. */
+void refuses (unsigned number);
 
 /* A view that the volume has, or might have had. */
 struct tl_view some_view (void);
