@@ -27,13 +27,14 @@ struct options {
   uint64_t seconds; /* to go on for, 0: for all SEEDS */
   bool trace;
   bool stop;
-  uint64_t *list; /* of SEEDS seeds, NULL: they follow FIRST */
+  uint64_t *list;   /* of SEEDS seeds, NULL: they follow FIRST */
+  uint64_t keyless; /* the seeds from this position on run without keys */
 };
 
 /* Shared with a worker process, so that it may die at any point. */
 struct worker {
   pid_t pid;
-  uint64_t at; /* of its seed: see seed_at */
+  uint64_t at; /* of its seed: see select_seed */
   uint64_t violations;
   uint64_t deaths; /* of the process */
   uint64_t totals[TOTALS];
@@ -41,7 +42,8 @@ struct worker {
 };
 
 static struct sim sim;
-static struct options options = {.first = 1, .seeds = 1000, .jobs = 1};
+static struct options options = {
+    .first = 1, .seeds = 1000, .jobs = 1, .keyless = MANY};
 static struct worker *workers;
 static uint64_t until; /* seconds of the monotonic clock */
 static volatile bool *stop;
@@ -52,17 +54,20 @@ usage (FILE *to)
   fputs ("usage: twinlog-sim [--seeds N] [--first SEED] [--seeds-from FILE]\n"
          "                   [--unrest] [--machines] [--seconds S] [--jobs N]\n"
          "                   [--reloads] [--zil] [--files] [--trace] [--stop]\n"
+         "                   [--no-keys]\n"
          "\n"
          "Simulate pairs of nodes under faults and check the guarantees.\n"
          "  --seeds N     how many seeds to run (1000)\n"
          "  --first SEED  the first of them (1)\n"
          "  --seeds-from FILE\n"
-         "                the seeds to run, one a line; # begins a comment\n"
+         "                the seeds to run, one a line; # begins a comment;\n"
+         "                a line --no-keys applies to the seeds after it\n"
          "  --unrest      clients ask for little, and more goes wrong\n"
          "  --machines    with machines, shared disks, pools and agents\n"
          "  --reloads     operators change the parameters of running nodes\n"
          "  --zil         the clients are the log of a ZFS pool\n"
          "  --files       both --machines and --zil, with write-through\n"
+         "  --no-keys     no node pins a key, as with tls=off\n"
          "  --seconds S   begin no seed after so many seconds\n"
          "  --jobs N      worker processes (1)\n"
          "  --trace       print every event and action\n"
@@ -71,9 +76,11 @@ usage (FILE *to)
          to);
 }
 
+/* The seed at position AT is the one to run. */
 static uint64_t
-seed_at (uint64_t at)
+select_seed (uint64_t at)
 {
+  sim.keys.off = at >= options.keyless;
   return options.list ? options.list[at] : options.first + at;
 }
 
@@ -93,8 +100,9 @@ rerun (uint64_t seed, struct trace_ring *ring)
 static void
 print_again (uint64_t seed)
 {
-  printf ("again: twinlog-sim --first %" PRIu64 " --seeds 1%s%s%s%s --trace\n",
-          seed, sim.unrest ? " --unrest" : "",
+  printf ("again: twinlog-sim --first %" PRIu64
+          " --seeds 1%s%s%s%s%s --trace\n",
+          seed, sim.keys.off ? " --no-keys" : "", sim.unrest ? " --unrest" : "",
           sim.machines.wanted ? " --machines" : "",
           sim.reloads.wanted ? " --reloads" : "",
           sim.machines.files ? " --files"
@@ -144,7 +152,7 @@ work (struct worker *worker)
 {
   for (; worker->at < options.seeds && !*stop && !over ();
        worker->at += options.jobs) {
-    uint64_t seed = seed_at (worker->at);
+    uint64_t seed = select_seed (worker->at);
 
     limit_seed ();
     sim.totals = worker->totals;
@@ -181,7 +189,7 @@ start (struct worker *worker)
 static void
 died (struct worker *worker, int status)
 {
-  uint64_t seed = seed_at (worker->at);
+  uint64_t seed = select_seed (worker->at);
 
   worker->violations++;
   worker->deaths++;
@@ -277,6 +285,11 @@ read_seeds (const char *path)
       line[--n] = '\0';
     if (line[0] == '\0')
       continue;
+    if (strcmp (line, "--no-keys") == 0) {
+      if (options.keyless > options.seeds)
+        options.keyless = options.seeds;
+      continue;
+    }
     options.list =
         realloc (options.list, (options.seeds + 1) * sizeof *options.list);
     if (!options.list)
@@ -305,6 +318,7 @@ parse (int argc, char **argv)
       {"reloads", no_argument, NULL, 'c'},
       {"zil", no_argument, NULL, 'z'},
       {"files", no_argument, NULL, 'w'},
+      {"no-keys", no_argument, NULL, 'k'},
       {"trace", no_argument, NULL, 't'},
       {"stop", no_argument, NULL, 's'},
       {"help", no_argument, NULL, 'h'},
@@ -345,6 +359,9 @@ parse (int argc, char **argv)
       break;
     case 'w':
       sim.machines.files = sim.machines.wanted = sim.zil.wanted = true;
+      break;
+    case 'k':
+      options.keyless = 0;
       break;
     case 't':
       options.trace = true;

@@ -75,6 +75,7 @@ network_dial_arrives (struct sim *sim, int from, uint32_t life)
   struct node *node = &sim->nodes[from];
   struct node *other = node_other (sim, node);
   struct network *net = &sim->network;
+  struct tl_proof proofs[2];
 
   if (!node->alive || node->life != life)
     return;
@@ -84,7 +85,9 @@ network_dial_arrives (struct sim *sim, int from, uint32_t life)
             K_DIAL_FAILED, node, 0, 0);
     return;
   }
-  if (!other->alive) {
+  if (intruder_tries (sim, node, true))
+    return;
+  if (!other->alive || !keyring_shake (sim, node, proofs)) {
     sim_count (sim, T_DIALS_FAILED);
     sim_at (sim, sim->now + network_delay (sim), K_DIAL_FAILED, node, 0, 0);
     return;
@@ -99,8 +102,10 @@ network_dial_arrives (struct sim *sim, int from, uint32_t life)
 
     conn->ends[e].node = party[e]->index;
     conn->ends[e].life = party[e]->life;
+    conn->ends[e].proof = proofs[e];
     conn->pipes[!e].last = when;
     sim_at (sim, when, K_CONNECTED, party[e], id, e);
+    intruder_tries (sim, party[e], false);
   }
 }
 
@@ -122,6 +127,7 @@ network_connected (struct sim *sim, uint64_t id, uint64_t e)
 
   event.connected.id = end->id;
   event.connected.dialled = e == 0;
+  event.connected.proof = end->proof;
   node_step (sim, node, &event);
   wire_take (sim, conn, !e);
 }

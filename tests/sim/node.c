@@ -54,10 +54,13 @@ node_start (struct sim *sim, struct node *node)
   node->halting = 0;
   ram_open (sim, node);
   reload_start (sim, node);
-  /* A start syncs the state directory.  Only a waiver (V3a), and a saved copy
-   * of kept RAM (S14), depend on that.
+  keyring_start (sim, node);
+  /* A start syncs the state directory.  Only a waiver (V3a), a saved copy of
+   * kept RAM (S14) and a pin (K2) depend on that.
    */
-  if (sim->ram_kept && sim->spools.wanted && node->has_record) {
+  if (node->has_record &&
+      ((sim->ram_kept && sim->spools.wanted) ||
+       strcmp (node->record.pin.key, node->durable.pin.key) != 0)) {
     node->durable = node->record;
     node->has_durable = true;
   } else if (node->has_durable && node->record.incarnation == 0 &&
@@ -264,6 +267,7 @@ node_step (struct sim *sim, struct node *node, struct tl_event *event)
   node->acked =
       event->type == TL_EV_FRAME && event->frame.frame->type == TL_ACK;
   tl_core_step (node->core, event, &sim->update);
+  pins_after_step (sim, node, event);
   zil_after_step (sim, node, event);
   spool_notices (sim, node, event);
   snapshot_after_step (sim, node);

@@ -26,6 +26,8 @@ enum kind {
   K_CONNECTED, /* node; a: connection, b: end */
   K_DIAL,      /* a: the node that dials, b: its life */
   K_DIAL_FAILED,
+  K_REFUSED,   /* node; a: the other key, b: 1 if the other end refuses */
+  K_INTRUDER,  /* node; a: see intruder.c */
   K_ARRIVE,    /* node; a: connection, b: end it comes from, c: bytes */
   K_FIN,       /* node; a: connection, b: end that is told */
   K_BATCH_END, /* node */
@@ -218,12 +220,14 @@ struct end {
   uint32_t life;
   uint32_t id; /* by which the core knows it */
   enum end_state state;
+  struct tl_proof proof; /* of the other end */
   bool fin; /* it is going to be told that the connection is gone */
 };
 
 struct conn {
   struct end ends[2];   /* dialler, acceptor */
   struct pipe pipes[2]; /* pipes[i] leads away from ends[i] */
+  bool lingers;         /* an end that is gone keeps its socket open */
 };
 
 /* What is given to a core: stranger.c may have changed it. */

@@ -78,6 +78,12 @@ dispatch (struct sim *sim, const struct entry *entry)
   case K_DIAL_FAILED:
     network_dial_failed (sim, node, "connection refused");
     break;
+  case K_REFUSED:
+    keyring_refused (sim, node, entry->a, entry->b != 0);
+    break;
+  case K_INTRUDER:
+    intruder_acts (sim, node, entry->a);
+    break;
   case K_ARRIVE:
     wire_arrive (sim, entry->a, entry->b, entry->c);
     break;
@@ -220,6 +226,7 @@ sim_run (struct sim *sim, uint64_t seed)
   network_reset (sim);
   arbiter_reset (sim);
   schedule_reset (sim);
+  keyring_reset (sim);
   snapshot_reset (sim);
   spool_reset (sim);
   reload_reset (sim);

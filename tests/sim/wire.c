@@ -78,7 +78,7 @@ wire_send (struct sim *sim, struct node *node, uint32_t id,
 
   if (far->state == END_GONE) {
     /* A machine that runs answers with a reset; one that is off does not. */
-    if (sim->nodes[far->node].alive)
+    if (sim->nodes[far->node].alive && !conn->lingers)
       network_tell (sim, conn, number, e, sim->now + 2 * network_delay (sim));
     return;
   }
@@ -173,6 +173,7 @@ deliver (struct sim *sim, struct node *node, const struct end *end,
   struct tl_event event = {.type = TL_EV_FRAME};
 
   event.frame.id = end->id;
+  event.frame.proof = end->proof;
   event.frame.came = sim->now;
   event.frame.frame = frame;
   event.frame.payload = frame->payload ? given->payload : NULL;
@@ -235,7 +236,9 @@ wire_take (struct sim *sim, struct conn *conn, unsigned from)
          i < given.times && end->state == END_OPEN && !node->halted; i++)
       deliver (sim, node, end, &given);
     if (end->state == END_OPEN && !sim->violated) {
-      if (given.refused && !node->halted)
+      /* A hello that waits for the pin is judged later (K2). */
+      if (given.refused && !node->halted &&
+          !(given.frame.type == TL_HELLO && pins_storing (sim, node)))
         sim_violate (sim, "%s lets a wrong %s frame pass", node->name,
                      tl_frame_name (given.frame.type));
       pipe->start += n;
