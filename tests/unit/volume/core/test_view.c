@@ -275,6 +275,14 @@ START_TEST (record_of_another)
   ck_assert (
       !tl_record_check (&record, "v", "a", 1 << 21, error, sizeof error));
   assert_says (error, "2097152");
+
+  /* A pin alone does not fix the size, but a proposal to create does. */
+  record.proposal = record.view;
+  record.view = (struct tl_view){0};
+  ck_assert (
+      !tl_record_check (&record, "v", "a", 1 << 21, error, sizeof error));
+  record.proposal = record.view;
+  ck_assert (tl_record_check (&record, "v", "a", 1 << 21, error, sizeof error));
 }
 END_TEST
 
