@@ -3,7 +3,9 @@
  * The file that TWINLOG_ALLOCATIONS names holds struct counts.  Whoever sets
  * `on` in it is told from then on how many allocations had the plugin among
  * their callers, directly or through a library that it uses, on a worker's
- * thread or its own, and how many had not: those are nbdkit's.
+ * thread or its own, and how many had not: those are nbdkit's.  GnuTLS takes
+ * and frees a buffer for each record, which no call avoids, so it counts with
+ * nbdkit.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -27,7 +29,10 @@ struct counts {
 };
 
 static struct counts *counts;
-static _Atomic uintptr_t plugin_begin, plugin_end; /* its mapping */
+static struct mapping {
+  const char *name;
+  _Atomic uintptr_t begin, end;
+} plugin = {.name = PLUGIN}, gnutls = {.name = "libgnutls.so"};
 static __thread __attribute__ ((tls_model ("initial-exec"))) bool counting;
 
 /* The C library's own; asking for them by name may allocate. */
@@ -57,15 +62,17 @@ begin (void)
 }
 
 static int
-find_plugin (struct dl_phdr_info *info, size_t size, void *opaque)
+find (struct dl_phdr_info *info, size_t size, void *opaque)
 {
-  if (!strstr (info->dlpi_name, PLUGIN))
+  struct mapping *mapping = opaque;
+
+  if (!strstr (info->dlpi_name, mapping->name))
     return 0;
   for (unsigned i = 0; i < info->dlpi_phnum; i++)
     if (info->dlpi_phdr[i].p_type == PT_LOAD)
-      plugin_end = info->dlpi_addr + info->dlpi_phdr[i].p_vaddr +
-                   info->dlpi_phdr[i].p_memsz;
-  plugin_begin = info->dlpi_addr;
+      mapping->end = info->dlpi_addr + info->dlpi_phdr[i].p_vaddr +
+                     info->dlpi_phdr[i].p_memsz;
+  mapping->begin = info->dlpi_addr;
   return 1;
 }
 
@@ -74,9 +81,11 @@ look (struct _Unwind_Context *context, void *opaque)
 {
   uintptr_t at = _Unwind_GetIP (context);
 
-  if (at < plugin_begin || at >= plugin_end)
+  if (at >= gnutls.begin && at < gnutls.end)
+    return _URC_END_OF_STACK;
+  if (at < plugin.begin || at >= plugin.end)
     return _URC_NO_REASON;
-  *(uintptr_t *)opaque = at - plugin_begin;
+  *(uintptr_t *)opaque = at - plugin.begin;
   return _URC_END_OF_STACK;
 }
 
@@ -88,8 +97,10 @@ count (void)
   if (!counts || !counts->on || counting)
     return;
   counting = true; /* what follows may allocate */
-  if (!plugin_begin)
-    dl_iterate_phdr (find_plugin, NULL);
+  if (!plugin.begin) {
+    dl_iterate_phdr (find, &gnutls);
+    dl_iterate_phdr (find, &plugin);
+  }
   _Unwind_Backtrace (look, &place);
   if (place) {
     counts->plugin++;
