@@ -145,7 +145,9 @@ disk_load (struct sim *sim, struct node *node)
   const struct node *other = node_other (sim, node);
   char error[256];
 
-  if (!node->misplaced || !other->has_record) {
+  /* A blank record says nothing about any data, so it misleads no node. */
+  if (!node->misplaced || !other->has_record ||
+      tl_record_blank (&other->record)) {
     if (node->has_record &&
         !tl_record_check (&node->record, "slog0", node->name, sim->size, error,
                           sizeof error))
