@@ -85,6 +85,7 @@ struct bench_target {
   uint64_t request_max;   /* bytes of one */
   bool flush;             /* is offered */
   bool rdma;              /* the node says that it replicates over RDMA */
+  const char *transport;  /* as in the status; NULL: not known */
 };
 
 struct bench_result {

@@ -72,8 +72,8 @@ print_table (const struct pool_result *r)
 {
   char size[32];
 
-  printf ("Synchronous writes a second; twinlog is estimated for a link of "
-          "%.0f MB/s.\n\n"
+  printf ("Synchronous writes a second; twinlog is estimated for an encrypted "
+          "link of %.0f MB/s.\n\n"
           "%9s %8s %9s %14s %9s %6s  %s\n",
           r->loads[0].link / 1e6, "size", "writers", "now", "sync=disabled",
           "twinlog", "gain", "limit");

@@ -89,6 +89,16 @@ print_ping (const struct bench_ping *ping, FILE *stream)
 }
 
 static void
+print_transport (const char *transport, FILE *stream)
+{
+  if (!transport)
+    fputs ("Whether the export has an encrypted link is unknown.\n", stream);
+  else
+    fprintf (stream, "The replication link is %s.\n",
+             strcmp (transport, "tls") == 0 ? "encrypted" : "not encrypted");
+}
+
+static void
 print_link (const struct bench_link *link, const struct bench_link *rdma,
             FILE *stream)
 {
@@ -99,7 +109,8 @@ print_link (const struct bench_link *link, const struct bench_link *rdma,
     fprintf (stream, "The link was not measured (--ping).\n\n");
     return;
   }
-  fprintf (stream, "The link alone, raw TCP with 16 bytes back: %.0f MB/s\n",
+  fprintf (stream,
+           "The link alone, unencrypted TCP with 16 bytes back: %.0f MB/s\n",
            link->bytes_per_second / 1e6);
   if (rdma->n)
     fprintf (stream, "The same with RDMA: %.0f MB/s\n\n%20s %30s",
@@ -153,6 +164,7 @@ report_table (const struct bench_result *result, FILE *stream)
   date_of (date, sizeof date);
   fprintf (stream, "%s: %s; %u CPUs (%s)\n", date, target_name (result->target),
            result->cpus, text);
+  print_transport (result->target->transport, stream);
   print_link (&result->link, &result->rdma, stream);
   fprintf (stream,
            "%9s %5s %5s %9s %9s %9s %9s %9s   CPU us: of a write\n"
@@ -252,11 +264,12 @@ report_json (const struct bench_result *result, FILE *stream)
   for (unsigned i = 0; i < result->n_rows; i++)
     json_array_append_new (rows, row_object (result, &result->rows[i]));
   all = json_pack (
-      "{s:s, s:{s:s, s:i, s:s}, s:o, s:I, s:o, s:o, s:o, s:o, s:s}", "date",
-      date, "machine", "processor", model, "cpus", (int)result->cpus, "kernel",
-      system.release, "target", target ? target : json_null (), "volume-size",
-      (json_int_t)result->target->size, "link", link_object (&result->link),
-      "rdma", link_object (&result->rdma), "rdma-reason",
+      "{s:s, s:{s:s, s:i, s:s}, s:o, s:I, s:s?, s:o, s:o, s:o, s:o, s:s}",
+      "date", date, "machine", "processor", model, "cpus", (int)result->cpus,
+      "kernel", system.release, "target", target ? target : json_null (),
+      "volume-size", (json_int_t)result->target->size, "transport",
+      result->target->transport, "link", link_object (&result->link), "rdma",
+      link_object (&result->rdma), "rdma-reason",
       tl_json_string (result->rdma.reason), "rows", rows, "sentence", sentence);
   failed = !all || json_dumpf (all, stream,
                                JSON_INDENT (2) | JSON_REAL_PRECISION (6)) != 0;

@@ -11,6 +11,7 @@
 #include <libnbd.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -43,6 +44,8 @@ check_node (const struct arguments *arguments, struct bench_target *target,
   control_nbd_socket (node, arguments->value[OPTION_SOCKET], path);
   target->rdma = json_string_length (json_object_get (
                      json_object_get (node, "rdma"), "device")) > 0;
+  target->transport =
+      strcmp (command_word (node, "transport"), "tls") == 0 ? "tls" : "plain";
   return status;
 }
 
@@ -58,8 +61,10 @@ target_choose (const struct arguments *arguments, struct bench_target *target,
   target->uri = uri;
   target->socket = node ? path : socket;
   target->throw_away = !named;
-  if (target->throw_away)
+  if (target->throw_away) {
+    target->transport = "tls"; /* a new volume accepts no plain peer */
     return TL_DONE;
+  }
   if (!arguments->given[OPTION_OVERWRITE]) {
     snprintf (error, error_size,
               "for a ZFS pool, use --pool; this overwrites all of %.200s, so "

@@ -100,6 +100,7 @@ def test_throw_away():
     pair.equal(os.listdir(directory), [], 'left behind')
     pair.equal(processes_of(directory), [], 'left behind')
     check_rows(answer['rows'], SIDES, True)
+    pair.equal(answer['transport'], 'tls', 'transport')
     for row in answer['rows']:
         if row['pattern'] == 'writes':
             pair.check(row['projected']['iops'] > 0, f'projection of {row}')
@@ -125,7 +126,8 @@ def test_table_and_picture():
                  '--connections', '1', '--seconds', '0.05', '--plot', picture,
                  env=environment)
     pair.contains(text, ['4 KiB', '64 KiB', 'zil+flush', 'p99.9',
-                         'throw-away pair', 'What limits the pair'], 'table')
+                         'throw-away pair', 'link is encrypted',
+                         'What limits the pair'], 'table')
     with open(picture, encoding='utf-8') as file:
         drawing = file.read()
     pair.check(xml.etree.ElementTree.fromstring(drawing).tag.endswith('svg'),
@@ -217,6 +219,7 @@ def test_volume():
     check_rows(answer['rows'], ('client', 'primary'), True)
     pair.equal(answer['link'], None, 'link')
     pair.equal(answer['target'], both.a.nbd, 'target')
+    pair.equal(answer['transport'], 'tls', 'transport')
     both.a.wait(clients=0)
     both.a.twinlog('verify', expect=pair.DONE)
     status = both.a.status()
@@ -226,6 +229,17 @@ def test_volume():
                   if row['pattern'] == 'writes')
     pair.check(status['counters']['writes'] >= written,
                f'{status["counters"]} for {written} measured writes')
+
+
+def test_plain_link():
+    """Only a node can say whether its link is encrypted."""
+    both = pair.Pair(tls='off').create()
+    for target, said in ((('--control', both.a.control), 'is not encrypted'),
+                         (('--socket', both.a.nbd), 'link is unknown')):
+        both.a.wait(clients=0)
+        volume = ['slog0'] * (target[0] == '--control')
+        pair.contains(bench('bench', *volume, *target, '--overwrite', *SMALL),
+                      [said], 'table')
 
 
 def test_flush():
@@ -385,6 +399,6 @@ def test_missing_programs():
 
 if __name__ == '__main__':
     pair.main(test_throw_away, test_table_and_picture, test_ended,
-              test_node_dies, test_volume, test_flush, test_content,
-              test_write_fails, test_ping, test_answer_ends, test_refused,
-              test_node_does_not_start, test_missing_programs)
+              test_node_dies, test_volume, test_plain_link, test_flush,
+              test_content, test_write_fails, test_ping, test_answer_ends,
+              test_refused, test_node_does_not_start, test_missing_programs)
