@@ -53,11 +53,14 @@ def grids(arguments, peer):
 def start_all(arguments):
     """In the order in which they are shown."""
     both = pair.Pair(size=peers.SIZE).create()
+    plain = pair.Pair(size=peers.SIZE, tls='off').create()
     started = peers.Peers()
     found = [peers.Peer(peers.PAIR, peers.unix_uri(both.a.nbd),
                         peers.unix_image(both.a.nbd)),
              peers.Peer(peers.NBDKIT, peers.unix_uri(both.a.socket),
                         peers.unix_image(both.a.socket), 'via nbdkit'),
+             peers.Peer(peers.PLAIN, peers.unix_uri(plain.a.nbd),
+                        peers.unix_image(plain.a.nbd), 'tls=off'),
              started.memory(), started.memory_tcp(),
              started.quorum(), started.quorum_direct()]
     if arguments.tgt:
@@ -188,6 +191,7 @@ def beside_peers(arguments, figures, report):
     awake = os.access('/dev/cpu_dma_latency', os.W_OK) and \
         measure_awake(arguments, figures)
     progress('')
+    report.say("\nOnly the pair's link is encrypted, except with tls=off.")
     show_nbd('Through libnbd', [peer for peer in found if peer.uri and
                                 peer.name != peers.NBDKIT], figures, report)
     show_nbd("The pair on its own socket, and on nbdkit's", found[:2],

@@ -50,6 +50,7 @@ LINKS = {gbit: Link(f'{gbit} Gbit/s', delay, gbit * 1000, SCALE)
          for gbit, delay in ((1, 100), (10, 25), (25, 10))}
 PAIRS = {f'{driver.lower()}_{gbit}': (driver, gbit)
          for gbit in LINKS for driver in ('NBD', 'ublk')}
+PLAIN = 'ublk_25_plain'  # on the link where encryption costs most
 LOADS = {'one': Load('1 writer', 'commits/s', 'writers 8192 1 128'),
          'untar': Load('NFS untar', 'files/s',
                        f'untar {FILES} {LINKS[10].words()}'),
@@ -64,6 +65,8 @@ LOGS = {'none': ('no log', 'no_log standard'),
         **{name: (f'twinlog, {LINKS[gbit].title}, {driver}',
                   f'with_pair {driver.lower()} {LINKS[gbit].words()}')
            for name, (driver, gbit) in PAIRS.items()},
+        PLAIN: (f'{LINKS[25].title}, ublk, tls=off',
+                f'with_pair ublk {LINKS[25].words()} tls=off'),
         **{name: (DISKS[name].title, f'with_disk {name}')
            for name in ('old', 'ssd', 'nvme')},
         'disabled': ('sync=disabled', 'no_log disabled')}

@@ -4,11 +4,12 @@ from statistics import median
 from typing import Iterator
 
 import plot
-from gain import DISKS, LOADS, LOGS, PAIRS, POOLS, SERIAL, Results
+from gain import DISKS, LOADS, LOGS, PAIRS, PLAIN, POOLS, SERIAL, Results
 
 UNSAFE = 'disabled'  # a crash loses acknowledged writes
 COLOURS = {'ublk': 0x1b6ca8, 'NBD': 0x7fb8e0}
-SAFE, PALE = 0x808080, 0xd8d8d8
+SAFE, PALE, UNENCRYPTED = 0x808080, 0xd8d8d8, 0x5aa897
+ENCRYPTED = "twinlog's link is encrypted, except with tls=off; NFS is not."
 
 
 def rounded(value: float) -> str:
@@ -56,6 +57,7 @@ def estimates(results: Results) -> Iterator[str]:
 
 def tables(results: Results) -> Iterator[str]:
     yield results.versions
+    yield ENCRYPTED
     if results.rates:
         yield from measurements(results)
     if results.estimates:
@@ -72,7 +74,7 @@ def tables(results: Results) -> Iterator[str]:
 def colour(log: str) -> int:
     if log in PAIRS:
         return COLOURS[PAIRS[log][0]]
-    return PALE if log == UNSAFE else SAFE
+    return {UNSAFE: PALE, PLAIN: UNENCRYPTED}.get(log, SAFE)
 
 
 def panel(results: Results, number: int, load: str) -> str:
@@ -113,13 +115,14 @@ def draw(results: Results, path: str) -> None:
 set label "Synchronous writes to a pool of hard disks: \\
 speed relative to no log" at screen 0.5,0.95 center font ",16"
 set label "Modelled disks and links in an emulator, not hardware. \\
-{results.versions}" at screen 0.5,0.04 center noenhanced font ",12"
-set tmargin at screen 0.81
-set bmargin at screen 0.1
+{results.versions}\\n{ENCRYPTED}" \\
+  at screen 0.5,0.07 center noenhanced font ",12"
+set tmargin at screen 0.82
+set bmargin at screen 0.13
 set ytics scale 0
 set style fill solid 1 noborder
 set border 2
 unset xtics
 unset grid
 unset key
-''' + ''.join(panel(results, *one) for one in enumerate(LOADS))], path, 380)
+''' + ''.join(panel(results, *one) for one in enumerate(LOADS))], path, 420)

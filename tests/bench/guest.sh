@@ -55,16 +55,33 @@ node() {
     "${more[@]}" "${@:3}" 2>"/tmp/$1.log"
 }
 
-# pair DRIVER SIZE: sets DEVICE, and LOG for zpool create.
+# check_link [tls=off]: the link is as the tables say. Without these two CPU
+# features, GnuTLS would use a far slower cipher than on any server.
+check_link() {
+  local status
+  status=$(twinlog status slog0)
+  if [ $# = 0 ]; then
+    [[ $status = *cipher:AES* ]] &&
+      grep -q '^flags.* pclmulqdq .* aes ' /proc/cpuinfo
+  else
+    [[ $status != *cipher:* ]]
+  fi && return
+  echo "the link or the CPU is not the one to measure: $status"
+  grep ^flags /proc/cpuinfo
+  return 1
+}
+
+# pair DRIVER SIZE [tls=off]: sets DEVICE, and LOG for zpool create.
 pair() {
   local SIZE=$2
   if [ "$1" = nbd ]; then modprobe nbd nbds_max=1; else modprobe ublk_drv; fi
   mkdir -p /run/twinlog
-  node a 0 &
-  node b 1 control=/run/b.ctl nbd=/run/b.nbd state=/tmp/b.state &
+  node a 0 "${@:3}" &
+  node b 1 control=/run/b.ctl nbd=/run/b.nbd state=/tmp/b.state "${@:3}" &
   await twinlog wait slog0 --for Connected --timeout 0
   twinlog create slog0
   twinlog wait slog0 --for peer:UpToDate --timeout 60
+  check_link "${@:3}"
   twinlog attach slog0 --driver "$1"
   DEVICE=/dev/disk/by-id/twinlog-slog0
   LOG=("$DEVICE")

@@ -55,7 +55,8 @@ def compare(kernel, arguments, report):
     for name, said in emulator.run(kernel, GUEST, arguments.set_up, files,
                                    arguments).items():
         versions, costs[name] = parse(said)
-    report.say('\n'.join([versions, *mirrors_report.tables(costs)]))
+    report.say('\n'.join([versions, mirrors_report.ENCRYPTED,
+                          *mirrors_report.tables(costs)]))
     if 'real' in files:
         report.say('\nlz4 compresses the real data by a factor of'
                    f' {mirrors_loads.lz4_ratio(files["real"]):.2f}.')
@@ -133,6 +134,9 @@ def parse_arguments():
                          f' {", ".join(known)}')
     arguments.set_up = [name for name in known
                         if name in (arguments.set_up or known)]
+    if any(one.startswith('tls=') for one in arguments.parameter):
+        parser.error('the set-up decides on tls=; for tls=off, use --set-up '
+                     + (gain.PLAIN if arguments.gain else 'twinlog_ublk_plain'))
     if arguments.gain and arguments.load:
         parser.error('--gain runs all of its loads; omit --load')
     if arguments.gain and arguments.plot and 'none' not in arguments.set_up:

@@ -8,9 +8,12 @@ import plot
 from mirrors_loads import LINKS, LOADS, SIZES
 
 NAMES = {'twinlog_ublk': 'twinlog, ublk', 'twinlog_nbd': 'twinlog, NBD',
+         'twinlog_ublk_plain': 'twinlog, tls=off',
          'drbd': 'DRBD', 'iscsi': 'iSCSI mirror', 'nvme': 'NVMe/TCP mirror'}
-COLOURS = dict(zip(NAMES, ('#1b6ca8', '#9cc9e8', '#c2703d', '#b0b0b0',
-                           '#606060')))
+COLOURS = dict(zip(NAMES, ('#1b6ca8', '#9cc9e8', '#5aa897', '#c2703d',
+                           '#b0b0b0', '#606060')))
+ENCRYPTED = ("Only twinlog's link is encrypted, except with tls=off, which uses"
+             ' ublk.')
 
 # By how much a ratio can differ between boots.
 COMMIT_ERROR, BULK_ERROR, DIRECT_ERROR, SMALL_ERROR = 0.02, 0.05, 0.13, 0.25
@@ -123,7 +126,7 @@ def draw(versions: str, costs: Costs, path: str) -> None:
         if rows:
             panels.append(plot.block(link, rows) + f'''
 set title "ZFS commits a second over {LINKS[link].title}\\n\\
-Emulated: {versions}" noenhanced
+Emulated: {versions}\\n{ENCRYPTED}" noenhanced
 set yrange [0:*]
 set xtics norotate
 set key below

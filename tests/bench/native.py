@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import peers
 from figures import Figures, Report, progress
-from lib import keys, pair
+from lib import pair
 
 STREAM = os.path.join(pair.BUILD, 'tests/bench/bench-stream')
 # By KiB.  ZFS has at most 10 log writes in flight.
@@ -23,9 +23,9 @@ BASE = 'bare, zero-copy'
 MIRRORS = {BASE: ('bare', 'pages'),
            'bare, copying': ('bare', 'whole'),
            'relay': ('relay', 'pages'),
-           'twinlog, one copy': ('plain', 'pages'),
-           '  with TLS': ('TLS', 'pages'),
-           'twinlog, as NBD': ('plain', 'pieces')}
+           'twinlog, one copy': ('TLS', 'pages'),
+           '  with tls=off': ('plain', 'pages'),
+           'twinlog, as NBD': ('TLS', 'pieces')}
 PROCESSES = ('writer', 'primary', 'secondary')
 AWAKE = '/dev/cpu_dma_latency'
 CONGESTION = Path('/proc/sys/net/ipv4/tcp_congestion_control')
@@ -90,9 +90,8 @@ def once(both: pair.Pair | None, how: str, kib: int, seconds: float,
 
 
 def start_pairs(**parameters: int) -> dict[str, pair.Pair]:
-    def new() -> pair.Pair:
-        return pair.Pair(size=peers.SIZE, **parameters)
-    return {'plain': start(new()), 'TLS': start(keys.Authority().equip(new()))}
+    return {kind: start(pair.Pair(size=peers.SIZE, tls=tls, **parameters))
+            for kind, tls in (('TLS', None), ('plain', 'off'))}
 
 
 def measure(arguments: argparse.Namespace, figures: Figures) -> None:
@@ -128,6 +127,7 @@ def show(figures: Figures, report: Report) -> None:
     report.say(f'\nThe host has {CONGESTION.read_text().strip()} congestion'
                ' control; no mirror here uses BBR.\nIdle CPUs '
                + ('stay awake.' if os.access(AWAKE, os.W_OK) else 'may sleep.'))
+    report.say("Only twinlog's link is encrypted, except with tls=off.")
     for kib in DEPTHS:
         report.say(f'\n{"CPU us for each write":>71}')
         row(f'{kib} KiB, depth {DEPTHS[kib]}', 'Gbit/s', 'ratio', *PROCESSES)

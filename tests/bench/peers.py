@@ -16,6 +16,7 @@ TARGET = 'iqn.2026-01.invalid.twinlog:ram'
 
 # Names of peers that others ask for.
 PAIR = 'the pair'
+PLAIN = 'the pair, tls=off'
 NBDKIT = 'the pair, through nbdkit'
 MEMORY = 'memory, Unix socket'
 QUORUM = 'quorum, through its daemon'

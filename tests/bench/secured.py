@@ -1,10 +1,10 @@
-"""A pair with TLS beside a plain one, and the same among strangers."""
+"""A default pair beside one with tls=off, and among strangers."""
 
 import threading
 
 import peers
 from figures import progress
-from lib import crowd, keys, pair
+from lib import crowd, pair
 
 POINTS = (('4K', 1), ('4K', 16))
 KEYS = ('iops', 'p50-us', 'p99-us')
@@ -35,8 +35,8 @@ def among_strangers(both, visited, seconds):
 
 
 def measure(arguments, figures):
-    plain = pair.Pair(size=peers.SIZE).create()
-    secured, other = (keys.Authority().equip(pair.Pair(size=size)).create()
+    plain = pair.Pair(size=peers.SIZE, tls='off').create()
+    secured, other = (pair.Pair(size=size).create()
                       for size in (peers.SIZE, '4M'))
     for number in range(arguments.pairs):
         progress(f'round {number + 1}: TLS')
@@ -61,7 +61,7 @@ def show(figures, report):
             for key in KEYS))
 
     report.say(f'\n{"Writes of 4 KiB":36}{"rate":>8}{"p50":>8}{"p99":>8}')
-    report.say('TLS, relative to a plain pair')
+    report.say('TLS, the default, relative to tls=off')
     for point in POINTS:
         row(f'depth {point[1]}', ('TLS', *point), ('plain', *point))
     report.say(f'TLS at depth 1 with {RATE} strangers a second, relative to'

@@ -163,7 +163,7 @@ def compressible(directory):
     return path
 
 
-def measure_plain(mtu, arguments, figures):
+def measure_default(mtu, arguments, figures):
     link = Shaped(mtu)
     seconds = LONGER * arguments.seconds
     for number in range(arguments.pairs):
@@ -177,6 +177,15 @@ def measure_plain(mtu, arguments, figures):
         figures.add(('before', mtu), before)
         figures.add(('during', mtu), during)
         figures.add(('loaded', mtu), rate)
+    link.stop()
+
+
+def measure_plain(mtu, arguments, figures):
+    link = Shaped(mtu, tls='off')
+    for number in range(arguments.pairs):
+        progress(f'round {number + 1}: tls=off, MTU {mtu}')
+        _, rates = link.writes(LONGER * arguments.seconds)
+        figures.add(('plain', mtu), rates[DEPTHS[-1]])
     link.stop()
 
 
@@ -207,6 +216,7 @@ def measure(arguments, figures):
     try:
         requires_network()
         for mtu in MTUS:
+            measure_default(mtu, arguments, figures)
             measure_plain(mtu, arguments, figures)
             if knows('compress'):
                 measure_lz4(mtu, arguments, figures)
@@ -226,11 +236,13 @@ def show(figures, report):
         def row(what, rate):
             report.say(f'  {what:50} {rate / 1e6:7.1f} {rate / raw:7.2f} x')
         report.say(f'\nOver a link of 1 Gbit/s, MTU {mtu}: MB/s, and the '
-                   'share of raw TCP\n')
+                   'share of raw TCP\nAll rows are encrypted, except raw TCP '
+                   'and tls=off.\n')
         row('raw TCP', raw)
         for depth in DEPTHS:
             row(f'the pair, 128 KiB, depth {depth}',
                 figures.of('writes', mtu, depth))
+        row(f'with tls=off, depth {DEPTHS[-1]}', figures.of('plain', mtu))
         for depth in DEPTHS:
             if figures.has('lz4', mtu, depth):
                 row(f'with compress=lz4, a quarter random, depth {depth}',

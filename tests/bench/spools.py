@@ -175,6 +175,7 @@ def measure(arguments, figures, directory='/var/tmp'):
 
 
 def show(figures, report):
+    report.say('\nAll links are encrypted.')
     report.say(f'\n{"Relative to a pair without a spool":37}'
                f'{"write rate":18}p50\n')
 

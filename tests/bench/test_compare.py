@@ -8,10 +8,12 @@ import native
 from figures import Figures
 from lib import pair
 
-PEERS = ('the pair', 'the pair, through nbdkit', 'memory, Unix socket',
-         'memory, TCP', 'quorum, through its daemon', 'quorum, direct')
+PEERS = ('the pair', 'the pair, through nbdkit', 'the pair, tls=off',
+         'memory, Unix socket', 'memory, TCP', 'quorum, through its daemon',
+         'quorum, direct')
 LINK = ('raw TCP', 'the pair, 128 KiB, depth 4', 'the pair, 128 KiB, depth 16',
-        'resync', 'resync under writes of 4 KiB, depth 1')
+        'with tls=off, depth 16', 'resync',
+        'resync under writes of 4 KiB, depth 1')
 SPOOLS = ('durable writes per second, depth 16',
           'writing the whole spool, MB/s', 'reading it back, MB/s')
 
@@ -42,7 +44,9 @@ def test_short():
             pair.check(re.search(
                 rf'^ +{size} KiB +{depth} +{peer} +[1-9][0-9]* +[0-9.]+ x$',
                 result.stdout, re.M), f'{peer} in {result.stdout}')
-    pair.contains(result.stdout, ['other machines of this host took'],
+    pair.contains(result.stdout, ['other machines of this host took',
+                                  "Only the pair's link is encrypted",
+                                  "Only twinlog's link is encrypted"],
                   'scripts/bench')
     links = result.stdout.count('Over a link of 1 Gbit/s')
     pair.equal(links, 0 if 'skipped: ' in result.stdout else 2, 'links')

@@ -23,6 +23,7 @@ def output(log, rounds, blocks):
 SAID = {'none': output('none', (4000, 4000, 5000), '0 9'),
         'nbd_10': output('nbd_10', (100,) * 3, '9 0'),
         'ublk_10': output('ublk_10', (80,) * 3, '9 0'),
+        gain.PLAIN: output(gain.PLAIN, (50,) * 3, '9 0'),
         'estimate': ''.join(
             f'POOL {pool}\nESTIMATE 10 {{"loads": [{{"size": 8192,'
             f' "writers": 1, "estimate": {rate / gain.SCALE}}}]}}\n'
@@ -48,11 +49,13 @@ def test_report():
              ['no log, hard disks 250 20% 250 20% 250 20% 262 20%',
               'SAS SSDs 250 20% 250 20% twinlog',
               '10 Gbit/s, NBD 10,000 0% 10,000 0% twinlog',
+              'tls=off 20,000 0% 20,000 0%', 'link is encrypted',
               'NBD -10 to +10', 'ublk -28 to -12'], 'tables')
     picture = Path(pair.make_directory(), "it's.svg")
     gain_report.draw(results, str(picture))
     contains(picture.read_text('utf-8'),
-             ['NBD', '40×', 'ublk', '50×', 'not modelled', 'not hardware'],
+             ['NBD', '40×', 'ublk', '50×', 'not modelled', 'not hardware',
+              'tls=off', '80×', 'link is encrypted'],
              'the picture')
 
 
@@ -75,6 +78,7 @@ def test_resume():
 def test_usage():
     for words, advice in (('--set-up drbd', 'use one of none'),
                           ('--load bulk*', 'omit --load'),
+                          ('--parameter tls=off', f'--set-up {gain.PLAIN}'),
                           ('--set-up estimate', 'add --set-up nbd_10'),
                           ('--linux 6.1 --set-up ublk_1', 'has no ublk'),
                           ('--set-up nvme --plot x', 'add --set-up none')):

@@ -17,7 +17,7 @@ SCRIPT = os.path.join(pair.SOURCE, 'scripts/bench-mirrors')
 
 
 def test_ratio():
-    """Against the fastest rival, not against our other driver."""
+    """Against the fastest rival, not against our other set-ups."""
     column = mirrors_report.Column('', 'load', 0.02)
     for ours, expected in (((160, 160, 160), '1.25+'), ((250,) * 3, '0.80-'),
                            ((196, 196, 196), '1.02='), ((204,) * 3, '0.98='),
@@ -25,7 +25,7 @@ def test_ratio():
         costs = {name: {'load': [mirrors_report.Round(took, 0)
                                  for took in rounds]} for name, rounds in (
             ('twinlog_ublk', [100]), ('twinlog_nbd', ours), ('drbd', [300]),
-            ('nvme', [200]))}
+            ('twinlog_ublk_plain', [90]), ('nvme', [200]))}
         equal(mirrors_report.ratio(costs, 'twinlog_nbd', column), expected,
               f'the ratio of {ours}')
 
