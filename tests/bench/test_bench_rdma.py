@@ -102,7 +102,7 @@ def test_shown():
     a = Link(rdma='auto', deadline=60).both.a
     pair.wait_for(lambda: a.get('rdma')['device'], 'RDMA', 60)
     contains(shown(), [f'replication:rdma device:{rdma.DEVICE}',
-                       'transport:plain', 'rdma_active 1',
+                       'transport:tls', 'rdma_active 1',
                        'rdma_unavailable 0'], 'on RDMA')
     check('not RDMA' not in shown(), 'a warning on RDMA')
     a.card.absent = 1
