@@ -197,7 +197,7 @@ def test_refused():
             ('--pool tank', 'either'), (f'{QUICK} --ping [::1]:1', 'either'),
             (f'{QUICK} slog0', 'one target'), ('--pool tank@a', 'expected'),
             ('--pool=-r', 'expected'), ('--pool /tank', 'expected'),
-            (f'{QUICK} --overwrite', 'takes no'),
+            (f'{QUICK} --overwrite', 'exclude each other'),
             (f'{QUICK},2,3,4,5,6 --size 1K,2K,4K', 'at most 16')):
         pool.refuses(text, USAGE, line)
     (pool.root / 'health').write_text('DEGRADED\n')
