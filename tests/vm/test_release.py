@@ -50,7 +50,8 @@ def move(service):
 def is_pinned(site):
     a, b = (takeover.status(machine) for machine in site.nodes)
     return all(one['transport'] == 'tls' and one['tls']['peer-fingerprint']
-               == other['tls']['fingerprint'] for one, other in ((a, b), (b, a)))
+               == other['tls']['fingerprint']
+               for one, other in ((a, b), (b, a)))
 
 
 def replace_standby(service):
