@@ -25,15 +25,17 @@ setup_pin (struct setup_job *job)
   const struct tl_node_config *config = &job->parameters.config;
   struct tl_record record = {.size = config->size};
   char error[SETUP_LINE];
-  AUTO_CLOSE int lock = -1;
 
   if (!job->fingerprint ||
       volume_listener (config->control, NULL) != LISTENER_NO)
     return;
   snprintf (record.volume, sizeof record.volume, "%s", config->volume);
   snprintf (record.node, sizeof record.node, "%s", config->node);
-  if (tl_path_make_parent ("state", config->state, error, sizeof error) == -1 ||
-      (lock = tl_state_lock (config->state, error, sizeof error)) == -1 ||
+  if (tl_path_make_parent ("state", config->state, error, sizeof error) == -1)
+    GIVE_UP (TL_FAILED, "%s", error);
+
+  AUTO_CLOSE int lock = tl_state_lock (config->state, error, sizeof error);
+  if (lock == -1 ||
       tl_state_load (config->state, &record, error, sizeof error) == -1)
     GIVE_UP (TL_FAILED, "%s", error);
   if (!tl_record_blank (&record))

@@ -57,7 +57,7 @@ tl_spooling_check_name (const struct tl_node_config *config, char *error,
                                      ".checkpoint.new",
                                      TL_SAVED_SUFFIX,
                                      TL_OWN_KEY_SUFFIX,
-                                     TL_OWN_KEY_SUFFIX ".new"};
+                                     ".key.new"};
   struct tl_place spool;
   char why[TL_WHY];
   bool taken;
