@@ -164,6 +164,25 @@ def test_put_back():
     spooled.refuses(a)
 
 
+def test_state_file_is_away():
+    """The node meanwhile writes another one, to pin its peer's key."""
+    both = pair.Pair(size=SIZE, arbiter=False).create()
+    a, b = both.nodes
+    b.terminate()
+    a.wait(copies=1, suspended=False)
+    write(a, b'1')
+    a.terminate()
+    shutil.move(a.state, a.path('away'))
+    os.unlink(b.state)
+    both.start()
+    a.terminate()
+    check(os.path.exists(a.state), 'no pin is stored')
+    a.start().terminate()
+    shutil.move(a.path('away'), a.state)
+    a.start().wait(role='Primary')
+    holds(a, b'1')
+
+
 def test_damaged():
     """It stays, and is valid again after a repair."""
     for offset in (0, 1 << 20):
@@ -247,5 +266,6 @@ if __name__ == '__main__':
     disks.own_mounts()
     pair.main(test_every_order, test_write_through_off, test_drained,
               test_no_room,
-              test_put_back, test_damaged, test_spool_is_added,
+              test_put_back, test_state_file_is_away,
+              test_damaged, test_spool_is_added,
               test_spool_has_failed, test_store, test_extends_the_stop)

@@ -81,8 +81,9 @@ tl_saved_open (struct tl_node *node, const struct tl_record *record,
   tl_saved_name (&node->config, saved->path);
   if (lstat (saved->path, &file) == -1)
     return 0;
-  /* A state file that is missing may be put back. */
-  saved->lingers = !record || open_copy (node, record, kept);
+  /* A missing state file may be put back, also over one with only a pin. */
+  saved->lingers =
+      !record || tl_record_blank (record) || open_copy (node, record, kept);
   if (saved->lingers)
     return 0;
   log_line (node, TL_INFO,
