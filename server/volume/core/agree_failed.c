@@ -95,7 +95,7 @@ agree_not_stored (struct tl_core *c)
     agree_put_off_again (c);
     agree_idle (c);
     next_told (c);
-  } else if (kind == KIND_PIN && c->pending.pin.key[0] != '\0') {
+  } else if (kind == KIND_PIN && c->pin.n_held > 0) {
     pin_not_stored (c);
   } else if (kind == KIND_PROVE) {
     bool asked = c->agree.peer_takes;

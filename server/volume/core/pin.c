@@ -49,7 +49,7 @@ is_agreeing (const struct tl_core *c)
   return c->agree.stage != STAGE_IDLE && !is_pinning (c);
 }
 
-/* KEY is empty to forget the pin. */
+/* KEY is empty for configured keys, and to forget the pin. */
 void
 pin_store (struct tl_core *c, const char *key)
 {
@@ -68,11 +68,17 @@ bool
 pin_holds (struct tl_core *c, const struct greeting *greeting,
            const struct tl_proof *proof)
 {
-  if (!is_pinning (c) && (proof->key == NULL || c->record.pin.key[0] != '\0'))
+  const struct tl_pin *pin = &c->record.pin;
+  const char *key = proof->key ?: "";
+  /* K3: to remove configured keys later must not let a plain peer in. */
+  bool changes = proof->key != NULL ? pin->key[0] == '\0'
+                                    : proof->node != NULL && pin->plain;
+
+  if (!is_pinning (c) && !changes)
     return false;
   if (!is_pinning (c))
-    pin_store (c, proof->key);
-  if (proof->key == NULL || strcmp (proof->key, c->pending.pin.key) != 0)
+    pin_store (c, key);
+  if (!changes || strcmp (key, c->pending.pin.key) != 0)
     conn_refuse (c, TL_WARNING, greeting->conn, "another key is being pinned");
   else if (c->pin.n_held == 0 ||
            (c->pin.n_held == 1 && c->pin.held[0].conn != greeting->conn))
@@ -83,16 +89,18 @@ pin_holds (struct tl_core *c, const struct greeting *greeting,
 void
 pin_stored (struct tl_core *c)
 {
-  const struct tl_proof proof = {.key = c->record.pin.key};
+  const char *key = c->record.pin.key;
+  const struct tl_proof proof = {.key = key[0] != '\0' ? key : NULL};
 
   c->pin.refusal = TL_KEY_ACCEPTED;
-  if (proof.key[0] == '\0') {
+  if (c->pin.n_held == 0) {
     say (c, "the peer's key is forgotten: the next key is pinned");
     reply (c, WAIT_AGREED, TL_DONE, "node %s may connect with a new key",
            c->record.peer);
     return;
   }
-  say (c, "pinned the peer's key %s", proof.key);
+  if (proof.key != NULL)
+    say (c, "pinned the peer's key %s", key);
   /* K1, K3: whoever is still connected has not shown this key. */
   session_close (c, TL_NOTICE, false,
                  "the connection is older than the pinned key");
@@ -113,16 +121,6 @@ pin_not_stored (struct tl_core *c)
       conn_refuse (c, TL_WARNING, c->pin.held[i].conn,
                    text (c, "node %s cannot write its state file", c->node));
   next_told (c);
-}
-
-/* The handshake with the sender of PROOF goes on to a session. */
-void
-pin_use (struct tl_core *c, const struct tl_proof *proof)
-{
-  c->pin.in_use = proof->key != NULL;
-  /* K3: to remove configured keys later must not let a plain peer in. */
-  if (proof->node != NULL)
-    c->record.pin.plain = false;
 }
 
 /* ---- Another key ---- */

@@ -251,8 +251,8 @@ struct tl_core {
 
   struct {
     struct greeting held[2]; /* of `dial` and `accept`, until it is stored */
-    unsigned n_held;
-    bool in_use;                 /* the peer of the last hello had that key */
+    unsigned n_held;         /* 0: the pin is being forgotten */
+    bool in_use;             /* the peer of the last hello had that key */
     enum tl_key_refusal refusal; /* the last one, */
     uint64_t refused_at;
     char refused[TL_FINGERPRINT_SIZE];

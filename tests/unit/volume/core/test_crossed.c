@@ -275,6 +275,21 @@ START_TEST (pin_ends_the_plain_session)
 }
 END_TEST
 
+START_TEST (configured_keys_end_the_fallback)
+{
+  pin = (struct tl_pin){.plain = true};
+  start ("a");
+  calls (THEIRS, (struct tl_proof){.node = l.hello.node});
+  ck_assert (did (TL_DO_STORE) && !did (TL_DO_SEND));
+  ck_assert (!tl_core_pending (l.core)->pin.plain);
+  stored (true);
+  ck_assert_uint_eq (action_of (TL_DO_SEND)->conn, THEIRS);
+  calls (4, plain);
+  ck_assert (closed (4) && !did (TL_DO_SEND));
+  lone_free (&l);
+}
+END_TEST
+
 START_TEST (switchover_beside_a_pin)
 {
   struct tl_run none;
@@ -355,5 +370,5 @@ END_TEST
 UNIT_MAIN ("crossed", both_in_the_handshake, hello_that_comes_late,
            peer_that_connects_anew, split_brain_on_both, both_wait_for_the_pin,
            stranger_that_came_first, pin_ends_the_plain_session,
-           switchover_beside_a_pin, member_with_a_new_key,
-           discard_keeps_the_pin)
+           configured_keys_end_the_fallback, switchover_beside_a_pin,
+           member_with_a_new_key, discard_keeps_the_pin)
