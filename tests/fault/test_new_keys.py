@@ -4,7 +4,7 @@ has two copies all the time.
 
 import os
 
-from lib import keys, pair
+from lib import confine, keys, pair
 from lib.busy import Busy, configure
 from lib.pair import equal
 
@@ -32,6 +32,14 @@ def test_own_keys():
     pair.contains(b.get('trouble'), ['stays unencrypted', 'reload'], 'trouble')
     busy.reload(a, tls=None)
     pinned(busy)
+    if confine.ON:  # root could write
+        busy.reload(a, tls='off')
+        mode = os.stat(a.records).st_mode
+        os.chmod(a.records, 0o555)
+        pair.contains(busy.reload(a, tls=None, expect=pair.FAILED),
+                      ['state=', 'denied'], 'reload without a state file')
+        os.chmod(a.records, mode)
+        busy.reload(a, tls=None)
     busy.end()
 
 

@@ -101,6 +101,13 @@ tl_own_key_read (struct tl_keys **keys, const char *state, char *error,
   *keys = NULL;
   if (fd == -1 && errno == ENOENT)
     return 1;
+  if (fd == -1 && errno == EACCES) {
+    snprintf (error, error_size,
+              "%s: this node's key cannot be read: %s; give the file to the "
+              "node's user",
+              path.text, why);
+    return -1;
+  }
   if (text)
     *keys = keys_from ((gnutls_datum_t){(void *)text, (unsigned)length});
   else if (fd != -1)

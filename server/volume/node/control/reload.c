@@ -1,5 +1,6 @@
 /* The steps of a reload up to the core's command: reload.h. */
 #include "node/shared.h"
+#include "resources/paths.h"
 #include "lib/cleanup.h"
 
 #include <errno.h>
@@ -201,6 +202,24 @@ keep_spool_name (struct tl_reload *reload, char *error, size_t error_size)
   return config->spool ? 0 : -1;
 }
 
+/* The new connection replaces the old one before its key is pinned, so a state
+ * file that cannot be written would leave the pair without any.
+ */
+static int
+prepare_own_key (struct tl_node *node, char *error, size_t error_size)
+{
+  struct tl_reload *reload = &node->reload;
+  const char *state = reload->before.state;
+
+  if (!reload->reading->config.tls.own || tl_keys_fingerprint (node->gate.keys))
+    return 0;
+  if (tl_path_check_writable ("state", state, error, error_size) == -1)
+    return -1;
+  return node->gate.own
+             ? 0
+             : tl_gate_own_key (state, &reload->keys, error, error_size);
+}
+
 static void
 read_all (uv_work_t *work)
 {
@@ -220,9 +239,7 @@ read_all (uv_work_t *work)
   reload->failed =
       read_addresses (reload, error, sizeof error) == -1 ||
       keep_spool_name (reload, error, sizeof error) == -1 ||
-      (config->tls.own && !node->gate.own &&
-       tl_gate_own_key (before->state, &reload->keys, error, sizeof error) ==
-           -1) ||
+      prepare_own_key (node, error, sizeof error) == -1 ||
       (config->arbiter && tl_text_differs (config->arbiter, before->arbiter) &&
        tl_arbiter_check (config, &reload->change, error, sizeof error) == -1);
   if (reload->failed)
