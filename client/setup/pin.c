@@ -64,10 +64,9 @@ setup_require_pin (const struct setup_job *job)
   if (told || !(here || status_says (tls, "refused", "there")))
     return;
   told = true;
-  printf ("%s.  If %s machine was replaced, run %s:\n"
-          "  twinlog forget-peer %s\n",
-          here ? "This node refuses a key that it has not pinned"
-               : "The peer has pinned another key",
-          here ? "the other" : "this", here ? "here" : "on the peer",
-          job->volume);
+  printf ("%s refuses the key %s.\nIf twinlog status on the peer has the same "
+          "key, run %s:\n  twinlog forget-peer %s\n",
+          here ? "This node" : "The peer",
+          text_in (tls, here ? "refused-fingerprint" : "fingerprint"),
+          here ? "here" : "there", job->volume);
 }

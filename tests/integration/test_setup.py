@@ -41,7 +41,7 @@ def test_two_commands():
     key, other = a.node.get('tls')['fingerprint'], 43 * 'A' + '='
     wrong = [other if word == key else word for word in words]
     contains(b.setup(*wrong, '--timeout', '3', expect=TIMED_OUT),
-             ['refuses a key that it has not pinned'], 'another fingerprint')
+             [f'This node refuses the key {key}'], 'another fingerprint')
     equal(a.node.get('counters')['connections'], 0, 'sessions')
     contains(b.setup(*words, expect=REFUSED), [f'has pinned the key {other}'],
              'the right fingerprint')
@@ -117,7 +117,7 @@ def test_interrupted():
     os.unlink(b.node.state)
     os.unlink(f'{b.node.state}.key')
     b.begin(*site.short, 'name=slog0')
-    site.until(lambda: 'on the peer:\n  twinlog forget-peer slog0'
+    site.until(lambda: 'run there:\n  twinlog forget-peer slog0'
                in b.read('output'), 'setup names the command')
     site.until(lambda: a.node.twinlog('forget-peer').returncode == 0,
                'forget-peer')

@@ -4,6 +4,7 @@ under an NFS client, and the same with power cuts.
 TWINLOG_OLD_PACKAGE: the release to upgrade from (built from the history).
 """
 
+import re
 
 from lib import pair, printed
 from lib.pair import check, equal
@@ -57,8 +58,8 @@ def is_pinned(site):
 def replace_standby(service):
     """"A machine is replaced" of twinlog-recovery(7)."""
     site, machine = service.site, service.standby
-    forget, setup = printed.examples('twinlog-recovery',
-                                     'A machine is replaced')[0].splitlines()
+    setup, forget = printed.examples('twinlog-recovery',
+                                     'A machine is replaced')
     service.begin(f'the replacement of {machine.name}')
     machine.power_cut()
     machine.make_disk()
@@ -66,8 +67,15 @@ def replace_standby(service):
     site.target.prepare(machine)
     machine.prepare()
     debian.by_dpkg(machine)
+    command = printed.setup_command(service.active.text(setup) + '\n\n')
+    machine.spawn(f'echo y | {command}; echo $? >/run/status', '/run/said')
+    machine.wait('grep -q forget-peer /run/said')
+    key = re.search(r'refuses the key (.*)\.', machine.text('cat /run/said'))[1]
+    pair.contains(service.active.text(f'twinlog status {storage.VOLUME}'),
+                  [f'refuses the key {key}'], 'the headline')
     service.active.run(forget)
-    takeover.paste(service.active, machine, setup)
+    machine.wait('test -s /run/status')
+    machine.run('cat /run/said; exit $(cat /run/status)')
     service.rejoins()
 
 

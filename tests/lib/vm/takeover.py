@@ -129,10 +129,10 @@ def set_up_as_printed(site):
     adopt(site, setup_command(site))
 
 
-def paste(a, b, first):
-    """Run the FIRST command on A, and the command that it prints on B.  What
-    both have said."""
-    a.run('rm -f /run/status /run/said; touch /run/said')
+def adopt(site, first):
+    """Run the FIRST command on a, and the command that it prints on b."""
+    a, b = site.nodes
+    verdict = readme_blocks(site)[1]
     a.spawn(f'echo y | {first}; echo $? >/run/status', '/run/said')
 
     def second():
@@ -140,14 +140,7 @@ def paste(a, b, first):
         return printed.setup_command(said)
     on_b = b.text(f'echo y | {wait_for(second, "a command for b", SLOW, 2)}')
     a.wait('test -s /run/status')
-    return a.text('cat /run/said; exit $(cat /run/status)'), on_b
-
-
-def adopt(site, first):
-    """As in "Two machines" of README.md, with the FIRST command."""
-    a, b = site.nodes
-    verdict = readme_blocks(site)[1]
-    for said in paste(a, b, first):
+    for said in (a.text('cat /run/said; exit $(cat /run/status)'), on_b):
         print(said, flush=True)
         equal(said.splitlines()[-1], verdict, 'the last line of twinlog setup')
     equal(*(node.text(f'cat /etc/twinlog/{VOLUME}.conf') for node in (a, b)),
