@@ -219,7 +219,7 @@ fuzz_seeds (void)
       "[node]\r\n; a comment\r\nspool : 'a b' # why\r\nSpool_Lag = 0.25 s\r\n",
       "arbiter=\"run \\\"a\\\" 'b'\"\nauto-promote=yes\nresync-rate=1 MiB\n",
       "peer=[fe80::1%lo]:3, [::ffff:127.0.0.2]:4\ncpu-latency=10us\n",
-      "tls=on\ntls-certificates=/pki/\ntls-peer=b\nstatus-group=u\n",
+      "tls=require\ntls-certificates=/pki/\ntls-peer=b\nstatus-group=u\n",
       "on-partner-loss=continue\nstore=\u201cfile\u00a0\n"};
 
   seed_each ();
