@@ -70,7 +70,9 @@ static bool
 peer_lacks_pools (const struct tl_takeover *t)
 {
   for (unsigned p = 0; p < t->n_pools && t->node.connected; p++)
-    if (!t->pools[p].progress.settled && t->pools[p].on_peer != TL_NO)
+    if (!t->pools[p].progress.settled && t->pools[p].on_peer != TL_NO &&
+        (tl_takeover_asks_node (t) ||
+         tl_takeover_peer_has (t, &t->pools[p]) != TL_NO))
       return false;
   return true;
 }
@@ -237,7 +239,8 @@ await_report (struct agent *a)
   if (!announce (a, "waiting until the other machine reports its pools") ||
       !await (a, is_connected, REPORT_WAIT))
     return;
-  if (tl_takeover_asks_node (&a->facts))
+  if (tl_takeover_asks_node (&a->facts) || a->facts.progress.powered_off ||
+      a->facts.task.power == TL_POWER_OFF)
     await (a, peer_lacks_pools, a->node.deadline + 3000);
   else
     await (a, peer_has_reported, PATIENCE);

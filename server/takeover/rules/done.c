@@ -104,6 +104,8 @@ tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
     t->progress.peer_returns = t->node.connected;
   if (decision.step == TL_STEP_ATTACH)
     t->progress.device_is_new = !t->host.device && !t->task.dry_run;
+  if (decision.step == TL_STEP_POWER_OFF)
+    t->progress.report_awaited = false; /* the peer may have returned since */
   if (decision.step == TL_STEP_POWER_OFF && done && t->node.role == TL_PRIMARY)
     t->memory.powered_off_in = t->node.view;
   *flag = done;

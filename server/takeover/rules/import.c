@@ -85,6 +85,31 @@ peer_still_imports (const struct tl_takeover *t,
          takeover_peer_imports (t, pool);
 }
 
+/* The agent knows the pool's GUID, and the node only its name. */
+static enum tl_fact
+peer_reports_pool (const struct tl_takeover *t,
+                   const struct tl_pool_facts *pool)
+{
+  if (!t->node.connected || t->task.dry_run)
+    return TL_NO;
+  return tl_takeover_peer_has (t, pool) ?: pool->on_peer;
+}
+
+/* F6.  A peer that was said to be off may still run, as after a command that
+ * has only asked for a power cycle.  A dead one stays connected for a deadline.
+ */
+static struct tl_decision
+import_after_power_off (const struct tl_takeover *t,
+                        const struct tl_pool_facts *pool)
+{
+  enum tl_fact there = peer_reports_pool (t, pool);
+
+  if (there != TL_NO && !t->progress.report_awaited)
+    return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
+  return there == TL_YES ? decide (TL_STEP_SKIP, TL_BECAUSE_PEER_HAS_POOL)
+                         : decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+}
+
 static struct tl_decision
 await_import (const struct tl_takeover *t)
 {
@@ -120,7 +145,7 @@ import_by_command (const struct tl_takeover *t,
   bool handed = pool->label == TL_LABEL_EXPORTED && t->node.handed_over;
 
   if (peer_is_off (t))
-    return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+    return import_after_power_off (t, pool);
   if (peer_still_imports (t, pool))
     return await_import (t);
   /* A claim counts only beside an export: an old winner that wakes imports
@@ -139,7 +164,8 @@ import_by_command (const struct tl_takeover *t,
     return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);
   /* An import that keeps failing must not keep the other machine from booting.
    */
-  if (t->memory.powered_off_in == t->node.view)
+  if (t->memory.powered_off_in == t->node.view &&
+      peer_reports_pool (t, pool) != TL_YES)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
   return takeover_power_off (t);
 }
@@ -161,7 +187,7 @@ import_without_fence (const struct tl_takeover *t,
       return decide (TL_STEP_SKIP, TL_BECAUSE_PEER_HAS_POOL);
   }
   if (peer_is_off (t))
-    return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+    return import_after_power_off (t, pool);
   if (peer_still_imports (t, pool))
     return await_import (t);
   if (takeover_claim_holds (&t->node, pool->memory.claim))

@@ -51,6 +51,8 @@ check_import (const struct tl_takeover *t, struct tl_decision next)
   /* F4 and F6.  The other machine must be unable to write to the pool. */
   ASSERT (!reserves || pool->progress.stage == TL_FENCE_VERIFIED);
   ASSERT (reserves || next.step == TL_STEP_IMPORT || peer_lacks);
+  ASSERT (t->fence != TL_FENCE_COMMAND || !t->node.connected ||
+          tl_takeover_peer_has (t, pool) != TL_YES);
   /* W10.  Only an accepted loss lets an import drop the log. */
   if (next.reason == TL_BECAUSE_LOG_LOST)
     ASSERT (t->node.mark.kind == TL_MARK_LOST && pool->memory.marked);

@@ -58,6 +58,37 @@ START_TEST (powers_off_once_in_a_view)
 }
 END_TEST
 
+/* The command has exited with 0, but the other machine runs on. */
+START_TEST (report_outweighs_the_command)
+{
+  for (unsigned ending = 0; ending < 3; ending++) {
+    uint64_t view = primary_of_two.view;
+
+    begin_command (primary_of_two);
+    does (AWAIT_REPORT);
+    does (CONFIRM);
+    does (POWER_OFF);
+    pools[0].on_peer = TL_YES;
+    does (AWAIT_REPORT);
+    because (SKIP, PEER_HAS_POOL);
+    if (ending == 0)
+      t.node.connected = false;
+    else if (ending == 1)
+      peer_reports (); /* that pool is a namesake */
+    else {
+      begin_command (primary_of_two);
+      t.memory.powered_off_in = view;
+      pools[0].on_peer = TL_YES;
+      does (AWAIT_REPORT);
+      does (CONFIRM);
+      next_is (POWER_OFF);
+      continue;
+    }
+    next_is (IMPORT_FORCED);
+  }
+}
+END_TEST
+
 START_TEST (idle_peer_stays_on)
 {
   begin_command (primary_of_two);
@@ -466,8 +497,9 @@ UNIT_MAIN ("takeover", peers_node_replaces_the_fence,
            peers_pool_outweighs_fenced, waiting_primary_degrades,
            pool_with_a_dead_log, confirm_then_power_then_import,
            failed_fence_ends_the_attempt, powers_off_once_in_a_view,
-           idle_peer_stays_on, handover_waits_for_the_peers_import,
-           claim_is_no_fence, spares_the_copy_of_another_volume, label_decides,
+           report_outweighs_the_command, idle_peer_stays_on,
+           handover_waits_for_the_peers_import, claim_is_no_fence,
+           spares_the_copy_of_another_volume, label_decides,
            claim_ends_with_the_peers_turn, one_pool_fails, primary_that_lives,
            primary_returns_in_the_grace, arbiter_before_power,
            power_before_promotion_without_arbiter, served_already, dry_runs,
