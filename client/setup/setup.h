@@ -266,6 +266,9 @@ void setup_refuse (const struct setup_job *job, enum tl_setup_step refusal)
 
 void setup_show_step (const struct setup_job *job, const char *indent,
                       enum tl_setup_step step);
+/* The pool's file of zfs-mount-generator goes aside, or BACK. */
+void setup_move_mount_list (const struct setup_job *job, bool back);
+
 void setup_take_step (struct setup_job *job, enum tl_setup_step step);
 
 /* ---- undo.c and verdict.c: each returns an exit status ---- */

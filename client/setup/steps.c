@@ -2,8 +2,10 @@
  * change is a command that an administrator could type, with all its guards.
  */
 #include "setup/setup.h"
+#include "serve/exports.h"
 #include "serve/serve.h"
 
+#include <errno.h>
 #include <sys/stat.h>
 
 void
@@ -171,12 +173,37 @@ words_of (const struct setup_job *job, enum tl_setup_step step)
   }
 }
 
+/* systemd would unmount a dataset whose key its generated unit has not loaded.
+ */
+static void
+show_mount_list (const struct setup_job *job, const char *indent)
+{
+  if (setup_exists (host_path (ZFS_MOUNT_LIST, job->pool)))
+    printf ("%smove " ZFS_MOUNT_LIST " out of zfs-mount-generator's way\n",
+            indent, job->pool);
+}
+
+void
+setup_move_mount_list (const struct setup_job *job, bool back)
+{
+  char list[PATH_MAX], aside[PATH_MAX];
+
+  snprintf (list, sizeof list, "%s", host_path (ZFS_MOUNT_LIST, job->pool));
+  snprintf (aside, sizeof aside, "%s",
+            host_path (ZFS_MOUNT_LIST_ASIDE, job->pool));
+  if ((back ? rename (aside, list) : rename (list, aside)) == -1 &&
+      errno != ENOENT)
+    GIVE_UP (TL_FAILED, "cannot move %s: %m", back ? aside : list);
+}
+
 void
 setup_show_step (const struct setup_job *job, const char *indent,
                  enum tl_setup_step step)
 {
   struct step_words words = words_of (job, step);
 
+  if (step == TL_SETUP_UNITS)
+    show_mount_list (job, indent);
   if (step == TL_SETUP_NAME)
     printf ("%swrite \"%s\" into %s\n", indent, job->name,
             host_path (TL_NODE_FILE));
@@ -221,6 +248,8 @@ setup_take_step (struct setup_job *job, enum tl_setup_step step)
   if (step == TL_SETUP_ADD)
     setup_create_nfs_dataset (job, false);
   setup_show_step (job, "+ ", step);
+  if (step == TL_SETUP_UNITS)
+    setup_move_mount_list (job, false);
   if (step == TL_SETUP_NAME)
     write_name (job);
   else if (step == TL_SETUP_FILE)

@@ -87,6 +87,7 @@ import (const struct setup_job *job)
 static void
 import_at_boot (const struct setup_job *job)
 {
+  setup_move_mount_list (job, true);
   if (undo_boot_scans ())
     return;
   setup_do (job, WORDS ("zpool", "set", "cachefile=", job->pool));

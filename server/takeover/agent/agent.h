@@ -290,6 +290,9 @@ void services_note (const struct agent *a, enum record record, bool set);
 /* T2: does the administrator's stop of the services stand? */
 bool services_are_stopped (void);
 
+/* From now on, a stop of the target is the administrator's. */
+void services_expect_stop (const struct agent *a);
+
 /* RECORD_SERVED, for the present import of each pool, by its index. */
 struct served_record {
   struct served_pool {

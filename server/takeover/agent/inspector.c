@@ -34,13 +34,11 @@ circumstances (const struct watcher *w)
 {
   const struct agent *a = w->a;
   const struct tl_takeover *t = &a->facts;
-  const uint64_t node[] = {t->node.presence,
-                           t->node.view,
-                           t->node.role,
-                           t->node.connected,
-                           t->fence,
-                           t->host.busy,
-                           w->turn->primary ? 0 : t->host.links.dead};
+  const uint64_t node[] = {
+      t->node.presence, t->node.view,
+      t->node.role,     t->node.connected,
+      t->fence,         t->host.busy,
+      t->host.stopped,  w->turn->primary ? 0 : t->host.links.dead};
   uint64_t sum = XXH64 (node, sizeof node, w->a->required.digest);
 
   for (unsigned p = 0; p < t->n_pools; p++) {

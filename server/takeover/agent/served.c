@@ -55,6 +55,9 @@ look_at_datasets (struct watcher *w)
   struct served_record record;
 
   w->lacking[0] = '\0';
+  /* An attempt mounts everything, and only a new pass knows its result. */
+  if (!a->facts.derived.serving || a->facts.host.busy || a->facts.host.stopped)
+    mounts_forget (w);
   if (!a->facts.derived.serving)
     return;
   record = served_load (a);
@@ -115,10 +118,17 @@ look_for_holder (struct watcher *w)
     work_start (w, &w->seeker, &kind, NULL);
 }
 
+const char *
+served_lacks_dataset (const struct watcher *w)
+{
+  return w->noter.absent.dataset[0] ? w->noter.absent.dataset : w->lacking;
+}
+
 void
 served_look (struct watcher *w)
 {
   struct tl_takeover *t = &w->a->facts;
+  const struct absence *absent = &w->noter.absent;
   const struct tl_served was = t->derived.served;
   uint64_t before = tl_served_fault_lasts (t);
   struct tl_served_seen seen = {
@@ -130,8 +140,14 @@ served_look (struct watcher *w)
       .starts = w->worker.job.id && w->worker_goal == TL_GOAL_FOLLOW};
 
   look_at_datasets (w);
-  seen.lacks_dataset = w->lacking[0];
+  seen.lacks_dataset = served_lacks_dataset (w)[0];
+  seen.lacks_all = absent->dataset[0] && !w->noter.exports;
+  /* The peer would mount it over what clients have written there meanwhile. */
+  seen.lacks_key = w->lacking[0] && !absent->occupied[0];
   tl_served_note (t, &seen, w->now);
+  if (w->turn->primary && w->turn->tried && !t->host.stopped &&
+      (!w->turn->unserved || t->derived.served.faults >> TL_FAULT_IMPORT & 1))
+    services_note (w->a, RECORD_FAILED, w->turn->unserved);
   look_for_holder (w);
   if (t->derived.served.state != was.state ||
       t->derived.served.missing != was.missing)
@@ -153,12 +169,19 @@ describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
       [TL_PART_SHARE] = "the share command or a unit has failed",
       [TL_PART_ADDRESS] = "a floating address is not up",
       [TL_PART_NFS] = "NFS is not up",
-      [TL_PART_UNIT] = "an added unit or serve-check= has failed"};
+      [TL_PART_UNIT] = "an added unit, a LUN or serve-check= is down"};
+  const struct absence *absent = &w->noter.absent;
 
   if (part == TL_PART_LINK)
     lack (text, "%s has no link", w->a->facts.host.links.first_dead);
+  else if (part == TL_PART_DATASET && absent->occupied[0])
+    lack (text, "%s is not mounted, and would hide the files in %s",
+          absent->dataset, absent->occupied);
   else if (part == TL_PART_DATASET)
-    lack (text, "%s is locked or not mounted", w->lacking);
+    lack (text, "%s is %s", served_lacks_dataset (w),
+          absent->locked[0]  ? "locked"
+          : absent->unshared ? "not shared"
+                             : "not mounted");
   else if (part == TL_PART_EXPORT)
     lack (text, "%s", w->services[SERVICE_NFS].detail);
   else
@@ -169,6 +192,7 @@ void
 served_report (const struct watcher *w, struct report_draft *draft)
 {
   const struct tl_served *is = &w->a->facts.derived.served;
+  const struct absence *absent = &w->noter.absent;
   uint64_t lasts = is->since ? (uint64_t)w->now - is->since : 0;
   char text[MISSING_SIZE] = "";
 
@@ -181,6 +205,10 @@ served_report (const struct watcher *w, struct report_draft *draft)
                                    .nobody = is->nobody,
                                    .state_for = lasts,
                                    .text = report_text (draft, "%s", text),
-                                   .dataset = w->lacking};
+                                   .dataset = served_lacks_dataset (w),
+                                   .locked = absent->locked,
+                                   .occupied = absent->occupied[0],
+                                   .unshared = absent->unshared,
+                                   .retried = w->lacking[0]};
   draft->is.knows_loss = tl_takeover_loss_is_known (&w->a->facts.node);
 }

@@ -24,6 +24,23 @@ services_are_stopped (void)
          machine_has_record (RECORD_STARTED, 0);
 }
 
+/* systemd ignores the stop of a target that has not started, unless the unit
+ * that writes RECORD_STOPPED runs.  That unit does not start while a stop of
+ * the agent's own is under way.
+ */
+void
+services_expect_stop (const struct agent *a)
+{
+  if (a->options.dry_run || !machine_has_services () || services_are_stopped ())
+    return;
+  if (!machine_has_record (RECORD_STARTED, 0)) {
+    services_note (a, RECORD_SERVED, false);
+    services_note (a, RECORD_STOPPED, false);
+  }
+  if (machine_set_services (SERVICES_EXPECT_STOP))
+    services_note (a, RECORD_STARTED, true);
+}
+
 /* ---- The record of the served pools ---- */
 
 static json_t *
@@ -149,26 +166,42 @@ share (struct agent *a)
                                          own && !a->serves_again ? ignored
                                                                  : a->missing);
   if (!own)
-    a->share_failed = !shared;
+    a->share_failed |= !shared;
   else if (!a->keeps_stop)
-    a->share_failed = !services_share (a, command);
+    a->share_failed |= !services_share (a, command);
   return !a->share_failed && !(own && a->keeps_stop);
 }
 
+static bool
+lacks_own_service (const struct agent *a)
+{
+  const struct tl_node_config *config = a->node.config;
+
+  return config &&
+         (machine_health (SERVICE_ADDRESS, config->serve_address).is.state ==
+              TL_SERVICE_STOPPED ||
+          machine_health (SERVICE_NFS, config->serve_nfs).is.state ==
+              TL_SERVICE_STOPPED);
+}
+
 static void
-start_target (struct agent *a)
+start (struct agent *a, enum services_verb verb)
 {
   if (!machine_has_services () || !announce (a, "starting the services") ||
-      machine_set_services (SERVICES_START))
+      (machine_set_services (verb) &&
+       (verb == SERVICES_START || !lacks_own_service (a))))
     return;
-  a->start_failed = a->share_failed = true;
+  a->start_failed = verb == SERVICES_START;
+  a->share_failed = true;
   lack (a->missing,
         "a service has not started: see systemctl list-dependencies "
         "twinlog-serving@%s.target",
         a->options.volume);
 }
 
-/* A start of the target would also start what the administrator has stopped. */
+/* A start of the target would also start an added unit that the administrator
+ * has stopped.
+ */
 enum tl_result
 services_start (struct agent *a)
 {
@@ -180,6 +213,8 @@ services_start (struct agent *a)
     shared &= !pool->unmounted || pool->shared;
     started &= !pool->unmounted || pool->started;
   }
+  if (recalled && started && lacks_own_service (a))
+    start (a, SERVICES_START_OWN);
   if (recalled && shared && started)
     return TL_RESULT_DONE;
   if (!recalled) {
@@ -190,7 +225,7 @@ services_start (struct agent *a)
   if (!recalled || !shared)
     shared = share (a);
   if (!a->keeps_stop && (!recalled || !started))
-    start_target (a);
+    start (a, SERVICES_START);
   if (!a->options.dry_run)
     record_pools (a, shared);
   return TL_RESULT_DONE;

@@ -27,8 +27,9 @@ add_pool_state (const struct watcher *w, struct report_draft *draft)
 
     if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
       report_found (draft, TL_FINDING_POOL_AWAY, "%s", name);
-    else if (primary && (w->turn->unserved || w->lacking[0]))
-      report_found (draft, TL_FINDING_NOT_SERVED, "%s", w->lacking);
+    else if (primary && (w->turn->unserved || served_lacks_dataset (w)[0]))
+      report_found (draft, TL_FINDING_NOT_SERVED, "%s",
+                    served_lacks_dataset (w));
     else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (a, p))
       report_found (draft, TL_FINDING_POOL_ON_STANDBY, "%s", name);
   }
@@ -43,6 +44,8 @@ state_findings (const struct watcher *w, struct report_draft *draft)
     report_found (draft, TL_FINDING_BUSY, "%s", "");
   else if (w->survey)
     add_pool_state (w, draft);
+  if (a->facts.node.role != TL_PRIMARY && machine_has_record (RECORD_FAILED, 0))
+    report_found (draft, TL_FINDING_FAILED_BEFORE, "%s", "");
   if (a->facts.node.role == TL_PRIMARY && a->facts.node.suspended)
     report_found (draft, TL_FINDING_SUSPENDED, "%s", "");
   if (a->facts.node.arbiter_fails &&

@@ -11,11 +11,11 @@ struct attempt_input {
 };
 
 struct attempt_result {
-  bool done;     /* nothing is left for another attempt */
-  bool withdrew; /* a move has stopped the services, at least for a while */
+  bool done;    /* nothing is left for another attempt */
+  bool in_vain; /* a move has stopped the services, and has failed */
   /* As in struct agent. */
   enum tl_reason obstacle;
-  bool waits, start_failed, share_failed;
+  bool waits, share_failed;
   char holder[256];
 
   /* The attempt may have learnt new pools from the log. */
@@ -34,6 +34,7 @@ run_worker (struct agent *a, enum tl_goal goal)
   if (goal != TL_GOAL_FOLLOW)
     return goal_give (a, goal);
   services_note (a, RECORD_DISTURBED, false);
+  services_expect_stop (a);
   return goal_serve (a);
 }
 
@@ -46,13 +47,11 @@ run_attempt (struct agent *a, const void *input, void *result)
 
   a->options.force = in->flees;
   status = run_worker (a, in->goal);
-  *out =
-      (struct attempt_result){.done = status != TL_FAILED,
-                              .withdrew = a->serves_again || status == TL_DONE,
-                              .obstacle = a->obstacle,
-                              .waits = a->waits,
-                              .start_failed = a->start_failed,
-                              .share_failed = a->share_failed};
+  *out = (struct attempt_result){.done = status != TL_FAILED,
+                                 .in_vain = a->serves_again,
+                                 .obstacle = a->obstacle,
+                                 .waits = a->waits,
+                                 .share_failed = a->share_failed};
   memcpy (out->holder, a->holder, sizeof out->holder);
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     *APPEND (out->pools, out->n_pools) = (struct attempted_pool){
@@ -107,6 +106,8 @@ look_at_duty (struct watcher *w)
 
   for (unsigned p = 0; p < t->n_pools; p++)
     seen.new_pool |= is_new (w->a, p);
+  for (enum service s = 0; s < SERVICES; s++)
+    seen.service_stopped |= w->services[s].is.state == TL_SERVICE_STOPPED;
   t->host.disturbed = machine_has_record (RECORD_DISTURBED, 0);
   tl_takeover_note_duty (t, seen, w->now);
 }
@@ -139,7 +140,6 @@ static void
 note_attempt (struct watcher *w, const struct attempt_result *result)
 {
   w->obstacle = result->obstacle;
-  w->turn->start_failed = result->start_failed;
   w->turn->share_failed = result->share_failed;
   w->turn->waits = result->waits;
   w->turn->tried = w->turn->primary;
@@ -157,7 +157,7 @@ void
 reap_worker (struct watcher *w)
 {
   /* A worker that was killed may have stopped the services. */
-  static const struct attempt_result killed = {.withdrew = true};
+  static const struct attempt_result killed = {.in_vain = true};
   const struct attempt_result *result;
 
   if (!work_has_ended (w, &w->worker))
@@ -173,7 +173,7 @@ reap_worker (struct watcher *w)
   }
   if (result->holder[0])
     memcpy (w->held_by, result->holder, sizeof w->held_by);
-  tl_served_note_moved (&w->a->facts.memory.way, result->withdrew,
+  tl_served_note_moved (&w->a->facts.memory.way, result->in_vain,
                         result->holder[0], w->now);
 }
 

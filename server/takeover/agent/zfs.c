@@ -9,14 +9,12 @@ static void
 mount_rest (struct agent *a, unsigned p)
 {
   struct pool *pool = &a->pools[p];
-  struct mount_order order = {.pool = pool->is.name,
-                              .before = pool->mounted,
-                              .loads_keys = !a->serves_again,
-                              .follows_notes = a->facts.fence != TL_FENCE_OFF,
-                              .key_remedy =
-                                  a->pool_facts[p].progress.log_retired
-                                      ? "see twinlog check"
-                                      : "run zfs mount -l on it"};
+  struct mount_order order = {
+      .pool = pool->is.name,
+      .before = pool->mounted,
+      .loads_keys = !a->serves_again,
+      .follows_notes = a->facts.fence != TL_FENCE_OFF,
+  };
   struct mount_result result = machine_mount (&order, a->missing);
 
   free (pool->unmounted);
@@ -25,7 +23,7 @@ mount_rest (struct agent *a, unsigned p)
   loss_look_at_replays (a);
 }
 
-/* T2.  Whatever else has gone since then, the administrator has taken away. */
+/* T2.  Whatever else has gone since then is not the agent's to restore. */
 static bool
 recall (struct agent *a, unsigned p)
 {

@@ -340,7 +340,12 @@ char *machine_locked_dataset (const char *pool);
 
 /* ---- mount_notes.c: for rules/mounts.h ---- */
 
-/* Has any mount changed since the last call?  This never waits for ZFS. */
+/* Set LOCKED and OCCUPIED for a DATASET of machine_mount_facts. */
+void machine_explain_absence (const struct dataset *dataset,
+                              struct absence *into);
+
+/* Has any mount or share changed since the last call?  This never waits for
+ * ZFS. */
 enum tl_fact machine_mounts_changed (void);
 
 /* A digest of the mounted datasets. */

@@ -3,11 +3,22 @@
 #include "machine/inspect/require.h"
 #include "machine/zfs/file_systems.h"
 #include "file/mounts.h"
+#include "serve/exports.h"
 
 #include <inttypes.h>
 #include <poll.h>
 #include <sys/stat.h>
 #include <xxhash.h>
+
+/* zfs share and zfs unshare change no mount. */
+static uint64_t
+stamp_of_shares (void)
+{
+  struct stat shares = {};
+
+  stat (host_path (ZFS_EXPORTS), &shares);
+  return (uint64_t)shares.st_size;
+}
 
 /* A read of the table takes a lock of each dataset, but a poll does not; see
  * proc(5).  A file that stands for the table is replaced instead.
@@ -16,11 +27,14 @@ enum tl_fact
 machine_mounts_changed (void)
 {
   static struct pollfd table = {.fd = -1, .events = POLLPRI};
+  static uint64_t shares;
+  uint64_t before = shares;
   struct stat st;
 
+  shares = stamp_of_shares ();
   if (table.fd != -1) {
     if (fstat (table.fd, &st) == 0 && st.st_nlink > 0)
-      return poll (&table, 1, 0) != 0 ? TL_YES : TL_NO;
+      return poll (&table, 1, 0) != 0 || shares != before ? TL_YES : TL_NO;
     close (table.fd);
   }
   table.fd = open (host_path (TL_MOUNT_TABLE), O_RDONLY | O_CLOEXEC);
@@ -49,7 +63,7 @@ machine_mount_stamp (void)
 {
   json_t *table = read_table (), *entry;
   const char *point;
-  uint64_t sum = 0;
+  uint64_t sum = stamp_of_shares ();
 
   json_object_foreach (table, point, entry) {
     const char *source = require_text (entry, 0);
@@ -62,12 +76,65 @@ machine_mount_stamp (void)
   return sum;
 }
 
-static struct tl_mount
-facts_of (const struct file_system *one, const json_t *table)
+/* What the configuration asks of the mounts. */
+struct needs {
+  json_t *ways;    /* the exported directories, and all above them */
+  json_t *crossed; /* the exports with crossmnt */
+  json_t *shared;  /* by ZFS; NULL before OpenZFS 2.0, which has no such file */
+};
+
+static void
+add_way (json_t *ways, const char *directory)
 {
+  for (size_t i = strlen (directory); i > 0; i--)
+    if (directory[i] == '/' || !directory[i])
+      json_object_setn_new_nocheck (ways, directory, i, json_true ());
+}
+
+static struct needs
+read_needs (void)
+{
+  struct needs needs = {.ways = json_object (), .crossed = json_object ()};
+  json_auto_t *exports = exports_by_real_path ();
+  const char *directory, *client;
+  json_t *clients, *options;
+
+  add_way (needs.ways, here.settings.config.serve_nfs ?: "");
+  json_object_foreach (exports, directory, clients) {
+    add_way (needs.ways, directory);
+    json_object_foreach (clients, client, options)
+      if (strstr (json_string_value (options), ",crossmnt,"))
+        json_object_set_new_nocheck (needs.crossed, directory, json_true ());
+  }
+  if (access (host_path (ZFS_EXPORTS), R_OK) == 0)
+    exports_read (host_path (ZFS_EXPORTS), needs.shared = json_object ());
+  return needs;
+}
+
+static void
+needs_clear (struct needs *needs)
+{
+  json_decref (needs->ways);
+  json_decref (needs->crossed);
+  json_decref (needs->shared);
+}
+
+static struct tl_mount
+facts_of (const struct file_system *one, const json_t *table,
+          const struct needs *needs)
+{
+  const char *own = here.settings.config.serve_nfs ?: "";
+  bool exported = json_object_get (needs->ways, one->point) ||
+                  require_nearest (needs->crossed, one->point, NULL);
   struct tl_mount facts = one->facts;
   char real[PATH_MAX];
 
+  facts.locked = one->locked;
+  facts.declared = one->nfs || exported;
+  facts.unshared = facts.mounted && one->nfs && needs->shared &&
+                   !json_object_get (needs->shared, one->point);
+  facts.exported = facts.mounted && !is (one->point, own) &&
+                   (exported || one->smb || (one->nfs && !needs->shared));
   if (facts.manual && facts.mounted) {
     const json_t *entry =
         json_object_get (table, realpath (one->point, real) ?: one->point);
@@ -85,6 +152,7 @@ machine_mount_facts (const char *pool, struct datasets *all,
   struct file_systems listed;
   int status = file_systems_list (pool, here.options.timeout, &listed);
   json_auto_t *table = read_table ();
+  AUTO (needs_clear) struct needs needs = read_needs ();
 
   *all = (struct datasets){
       .text = listed.text, .newest = listed.newest, .known = listed.known};
@@ -93,9 +161,30 @@ machine_mount_facts (const char *pool, struct datasets *all,
       .volume = here.options.volume, .share = here.options.share});
   FOR_FILE_SYSTEMS (one, &listed)
     *APPEND (all->at, all->n) =
-        (struct dataset){.name = one->name, .mount = facts_of (one, table)};
+        (struct dataset){.name = one->name,
+                         .mount = facts_of (one, table, &needs),
+                         .point = one->point};
   free (listed.at);
   return status == 0;
+}
+
+void
+machine_explain_absence (const struct dataset *dataset, struct absence *into)
+{
+  AUTO (run_clear)
+  struct run run = {.argv = WORDS ("zfs", "get", "-H", "-o", "value",
+                                   "encryptionroot", dataset->name),
+                    .limit = PATIENCE,
+                    .stderr_apart = true};
+
+  if (!dataset->mount.mounted && host_has_entries (dataset->point) != TL_NO)
+    snprintf (into->occupied, sizeof into->occupied, "%s", dataset->point);
+  if (!dataset->mount.locked)
+    return;
+  if (run_one (&run) == 0)
+    *strchrnul (run.output, '\n') = '\0';
+  snprintf (into->locked, sizeof into->locked, "%s",
+            run.status == 0 && run.output[0] ? run.output : dataset->name);
 }
 
 static bool

@@ -8,11 +8,12 @@
 /* ---- The plan ---- */
 
 /* Replace ALL, and return the status of zfs.  FRESH is left only where it calls
- * for a look at the mountpoint.  The first call sets *ADOPTED.
+ * for a look at the mountpoint.  The first call sets *MOUNTED, whether the pool
+ * has mounts.
  */
 static int
 plan (const struct mount_order *order, struct file_systems *all,
-      enum tl_fact *adopted)
+      enum tl_fact *mounted)
 {
   bool unnoted;
   int status;
@@ -20,8 +21,8 @@ plan (const struct mount_order *order, struct file_systems *all,
   file_systems_clear (all);
   status = file_systems_list (order->pool, here.options.timeout, all);
   unnoted = order->follows_notes && all->known == 0 && !order->only;
-  if (*adopted == TL_UNKNOWN) {
-    *adopted = unnoted && all->any ? TL_YES : TL_NO;
+  if (*mounted == TL_UNKNOWN) {
+    *mounted = tl_fact_of (all->any);
     /* Otherwise the next attempt would take these mounts for the site's. */
     if (status == 0 && unnoted && !all->any && all->newest)
       machine_note_known (order->pool, all->newest, -1);
@@ -32,8 +33,11 @@ plan (const struct mount_order *order, struct file_systems *all,
     one->facts.fresh &= order->follows_notes && all->known && !order->only;
     if (!order->follows_notes)
       one->facts.note = TL_MOUNT_UNNOTED;
-    if (!dataset_is_in (order->before, one->name))
-      plan = tl_mount_plan (&one->facts, *adopted == TL_YES);
+    if (!dataset_is_in (order->before, one->name)) {
+      plan = tl_mount_plan (&one->facts, unnoted && *mounted == TL_YES);
+      /* Clients may have written into its bare mountpoint. */
+      one->late = order->only || *mounted == TL_YES;
+    }
     one->facts.fresh = plan == TL_PLAN_IF_EMPTY;
     one->wanted = plan != TL_PLAN_LEAVE && !one->facts.mounted &&
                   one->mountable &&
@@ -54,6 +58,21 @@ find_lower (const struct file_systems *all, const struct file_system *upper,
   return NULL;
 }
 
+/* A dataset above LOWER that is still to be mounted, or NULL.  It could not be
+ * mounted later without hiding LOWER.
+ */
+static const char *
+find_upper (const struct file_systems *all, const struct file_system *lower,
+            bool only_locked)
+{
+  for (const struct file_system *one = all->at; one->depth < lower->depth;
+       one++)
+    if (one->wanted && (one->locked || !only_locked) &&
+        host_is_below (lower->point, one->point))
+      return one->name;
+  return NULL;
+}
+
 /* Whether zfs mount -a, and then zfs share -a, would do only what is wanted.
  * Both cover every pool, and the second also mounts.
  */
@@ -65,7 +84,7 @@ static void
 judge_shortcuts (const struct file_system *one, struct shortcuts *may)
 {
   if (one->facts.automatic && one->mountable && !one->facts.mounted &&
-      !one->locked && (!one->wanted || one->facts.fresh)) {
+      !one->locked && (!one->wanted || one->facts.fresh || one->late)) {
     may->mounts = false;
     may->shares &= !one->nfs && !one->smb;
   }
@@ -82,6 +101,8 @@ find_shortcuts (const char *pool, const struct file_systems *all)
     judge_shortcuts (one, &may);
     if (one->wanted && (one->facts.manual || all->any) &&
         find_lower (all, one, one->facts.manual))
+      may.mounts = false;
+    if (one->wanted && !one->locked && find_upper (all, one, true))
       may.mounts = false;
   }
   if (may.shares && machine_kernel_pools ().n > 1 &&
@@ -151,10 +172,11 @@ run_for_due (struct file_system *first, unsigned n, bool share, char *missing)
  * dataset that has both canmount=noauto and a passphrase.
  */
 static void
-judge (const struct mount_order *order, const struct file_systems *all,
-       struct file_system *one, bool keys_failed, char *missing)
+judge (const struct file_systems *all, struct file_system *one,
+       bool keys_failed, char *missing)
 {
   const char *lower = all->any ? find_lower (all, one, false) : NULL;
+  const char *upper = find_upper (all, one, false);
 
   if (one->facts.fresh && (mounts_count_at (one->point) > 0 ||
                            host_has_entries (one->point) != TL_NO)) {
@@ -165,16 +187,23 @@ judge (const struct mount_order *order, const struct file_systems *all,
             one->name, one->point);
   } else if (one->locked && one->facts.manual && !keys_failed) {
     one->wanted = false;
-    tl_log (TL_WARNING, "%s stays unmounted, since its key is not loaded: %s",
-            one->name, order->key_remedy);
+    tl_log (TL_WARNING, "%s stays unmounted, since its key is not loaded",
+            one->name);
   } else if (one->locked)
-    lack (missing, "%s is not mounted, since its key is not loaded: %s",
-          one->name, order->key_remedy);
+    lack (missing,
+          "%s is not mounted, since its key is not loaded: run zfs load-key",
+          one->name);
+  else if (upper)
+    lack (missing, "%s is not mounted, since %s above it is not", one->name,
+          upper);
   else if (lower)
     lack (missing,
           "%s is not mounted, since it would hide %s: unmount that, and then "
           "mount both",
           one->name, lower);
+  else if (one->late && host_has_entries (one->point) != TL_NO)
+    lack (missing, "%s is not mounted, since it would hide the files in %s",
+          one->name, one->point);
   else
     one->due = true;
 }
@@ -190,7 +219,7 @@ mount_singly (const struct mount_order *order, const struct file_systems *all,
 
   FOR_FILE_SYSTEMS (one, all) {
     if (one->wanted)
-      judge (order, all, one, keys_failed, missing);
+      judge (all, one, keys_failed, missing);
     if (one + 1 < end && one[1].depth == one->depth &&
         !is (one[1].point, one->point))
       continue;
@@ -198,21 +227,6 @@ mount_singly (const struct mount_order *order, const struct file_systems *all,
                  order->only ? NULL : missing);
     first = one + 1;
   }
-}
-
-/* A key file can lie behind a link, or in another encrypted dataset.  A mount
- * below a locked dataset would keep that one from being mounted.
- */
-static void
-mount_unlocked (const struct mount_order *order, const struct file_systems *all)
-{
-  char ignored[MISSING_SIZE] = "";
-
-  FOR_FILE_SYSTEMS (upper, all)
-    if (upper->wanted && upper->locked)
-      FOR_FILE_SYSTEMS (one, all)
-        one->wanted &= !host_is_below (one->point, upper->point);
-  mount_singly (order, all, true, ignored);
 }
 
 /* After false, it is not known what is mounted. */
@@ -246,8 +260,8 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   struct mount_result result = {0};
   struct shortcuts may = {0};
   AUTO (file_systems_clear) struct file_systems all = {0};
-  enum tl_fact adopted = TL_UNKNOWN;
-  int status = plan (order, &all, &adopted);
+  enum tl_fact mounted = TL_UNKNOWN;
+  int status = plan (order, &all, &mounted);
   bool locked = false;
   size_t size;
   FILE *failed = allocated (open_memstream (&result.unmounted, &size));
@@ -261,16 +275,17 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   if (locked && order->loads_keys) {
     if (!keys_load (order, &all, order->only ? KEYS_ONCE : KEYS_FIRST, failed,
                     missing)) {
-      if (plan (order, &all, &adopted) == 0)
-        mount_unlocked (order, &all);
+      /* A key file can lie behind a link, or in another encrypted dataset. */
+      if (plan (order, &all, &mounted) == 0)
+        mount_singly (order, &all, true, (char[MISSING_SIZE]){});
       keys_load (order, &all, KEYS_SECOND, failed, missing);
     }
-    status = plan (order, &all, &adopted);
+    status = plan (order, &all, &mounted);
   }
   if (status == 0 && !order->only)
     may = find_shortcuts (order->pool, &all);
   if (may.mounts && !mount_at_once (&all))
-    status = plan (order, &all, &adopted);
+    status = plan (order, &all, &mounted);
   /* Without all its notes, the plan has datasets that must stay unmounted. */
   if (status == 0 && (!order->only || may_repair (order, &all)))
     mount_singly (order, &all, ftell (failed) > 0, missing);

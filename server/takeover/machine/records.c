@@ -12,19 +12,13 @@ const char *
 machine_record_name (enum record record, uint64_t guid)
 {
   static const char *const suffixes[RECORDS] = {
-      [RECORD_POOLS] = "pools",
-      [RECORD_ADMITTED] = "admitted",
-      [RECORD_LOSS] = "loss",
-      [RECORD_PEER_LOSS] = "peer-loss",
-      [RECORD_HELD] = "held",
-      [RECORD_REGISTERING] = "registering",
-      [RECORD_DISTURBED] = "disturbed",
-      [RECORD_STOPPED] = "stopped",
-      [RECORD_SERVED] = "served",
-      [RECORD_LEAVING] = "leaving",
-      [RECORD_STARTED] = "started",
-      [RECORD_REPLAYS] = "replays",
-      [RECORD_MAINTENANCE] = "maintenance"};
+      [RECORD_POOLS] = "pools",         [RECORD_ADMITTED] = "admitted",
+      [RECORD_LOSS] = "loss",           [RECORD_PEER_LOSS] = "peer-loss",
+      [RECORD_HELD] = "held",           [RECORD_REGISTERING] = "registering",
+      [RECORD_DISTURBED] = "disturbed", [RECORD_STOPPED] = "stopped",
+      [RECORD_FAILED] = "failed",       [RECORD_SERVED] = "served",
+      [RECORD_LEAVING] = "leaving",     [RECORD_STARTED] = "started",
+      [RECORD_REPLAYS] = "replays",     [RECORD_MAINTENANCE] = "maintenance"};
   const char *volume = here.options.volume;
 
   if (record == RECORD_TXG)

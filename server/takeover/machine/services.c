@@ -6,6 +6,7 @@
 #include <fcntl.h>
 
 #define OUTAGE_LIMIT 30000 /* milliseconds */
+#define EXPECT_LIMIT 2000  /* ... for which a takeover may wait */
 #define NO_SUCH_UNIT 5     /* exit status of systemctl */
 
 bool
@@ -15,18 +16,30 @@ machine_has_services (void)
 }
 
 static bool
-set_target (enum services_verb verb)
+tell_systemd (enum services_verb verb)
 {
+  /* The mode "fail" keeps a start from cancelling a stop.  The address requires
+   * NFS.
+   */
+  static const struct {
+    const char *verb, *unit, *type, *option;
+  } commands[] = {
+      [SERVICES_START] = {"start", "serving", "target"},
+      [SERVICES_START_OWN] = {"start", "address", "service", "--job-mode=fail"},
+      [SERVICES_EXPECT_STOP] = {"start", "serving-stop", "service",
+                                "--job-mode=fail"},
+      [SERVICES_STOP] = {"stop", "serving", "target"},
+      [SERVICES_BEGIN_STOP] = {"stop", "serving", "target", "--no-block"}};
   char unit[128];
+  AUTO (run_clear)
   struct run run = {
-      .argv = WORDS ("systemctl", verb == SERVICES_START ? "start" : "stop",
-                     unit, verb == SERVICES_BEGIN_STOP ? "--no-block" : NULL),
-      .limit = UNIT_LIMIT};
+      .argv =
+          WORDS ("systemctl", commands[verb].verb, unit, commands[verb].option),
+      .limit = verb == SERVICES_EXPECT_STOP ? EXPECT_LIMIT : UNIT_LIMIT};
 
-  snprintf (unit, sizeof unit, "twinlog-serving@%s.target",
-            here.options.volume);
+  snprintf (unit, sizeof unit, "twinlog-%s@%s.%s", commands[verb].unit,
+            here.options.volume, commands[verb].type);
   run_aloud (&run);
-  run_clear (&run);
   return run.status == 0 || run.status == NO_SUCH_UNIT;
 }
 
@@ -42,8 +55,8 @@ machine_set_services (enum services_verb verb)
   /* Without a list of the units, only the target can wait for NFS. */
   if (verb != SERVICES_STOP ||
       units_stop_added (here.options.volume, limit) != TL_NO)
-    return set_target (verb);
-  return set_target (SERVICES_BEGIN_STOP) &&
+    return tell_systemd (verb);
+  return tell_systemd (SERVICES_BEGIN_STOP) &&
          units_stop_rest (here.options.volume);
 }
 

@@ -21,7 +21,8 @@ tl_takeover_note_duty (struct tl_takeover *t, struct tl_duty_seen seen,
   struct tl_turn *turn = &t->memory.turn;
   bool unfinished = !turn->tried || seen.retries;
   bool changed = t->host.disturbed || seen.new_pool;
-  bool away = !unfinished && takeover_lacks_pool (t);
+  bool away = !unfinished && (takeover_lacks_pool (t) ||
+                              (seen.service_stopped && t->derived.serving));
   bool idle = turn->primary && !t->host.busy && !t->host.stopped;
   uint64_t lapse =
       duration (&turn->lapsed_since, idle && (changed || away), now);

@@ -167,6 +167,11 @@ FINDING (TL_FINDING_NFS_OFF_POOL, "nfs-off-pool", PREVENTS, PREVENTS,
          "name a directory there")
 FINDING (TL_FINDING_LINK_DOWN, "link-down", PREVENTS, WARNING, 0,
          "the link of watch-link= is down", "check its cable")
+FINDING (TL_FINDING_FAILED_BEFORE, "failed-before", UNKNOWN, NONE,
+         TL_IS_ADVISORY | TL_IS_PAST,
+         "this machine could not serve the pools when it last tried",
+         "correct the cause in journalctl -u twinlog-pools@VOLUME there, and "
+         "test it with twinlog move VOLUME")
 
 /* ---- The pair, often as the effect of another finding ---- */
 
@@ -230,6 +235,11 @@ FINDING (TL_FINDING_IMPORT_SCAN, "import-scan", WARNING, WARNING, 0,
          "zfs-import-scan")
 FINDING (TL_FINDING_IMPORTER, "importer", WARNING, WARNING, 0,
          "another program imports a pool without a fence", "")
+FINDING (TL_FINDING_MOUNT_GENERATOR, "mount-generator", WARNING, WARNING,
+         TL_IS_ADVISORY,
+         "zfs-mount-generator has a list of the pool, so systemd would unmount "
+         "its encrypted datasets",
+         "remove that file, and run systemctl daemon-reload")
 FINDING (TL_FINDING_NOT_ENABLED, "not-enabled", WARNING, WARNING, 0,
          "a unit would not start after a reboot",
          "run systemctl enable twinlog@VOLUME twinlog-pools@VOLUME")

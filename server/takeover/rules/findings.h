@@ -46,6 +46,8 @@ enum tl_finding_flag {
   TL_IS_UNMAILED = 1 << 6,
   /* The alert "not-served" quotes this warning as its cause. */
   TL_IS_OUTAGE = 1 << 7,
+  /* It is about the past, so it prevents no move or reset. */
+  TL_IS_PAST = 1 << 8,
 };
 
 struct tl_finding_row {

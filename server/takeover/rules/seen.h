@@ -90,6 +90,7 @@ struct tl_duty_seen {
   bool retries;  /* the last one has left work that another could do ... */
   bool pauses;   /* ... but has ended too recently */
   bool new_pool; /* none has served a pool that is here */
+  bool service_stopped; /* the unit of NFS or of the address */
 };
 
 /* What a watcher remembers of its machine's turn as Primary (T12). */
@@ -102,8 +103,7 @@ struct tl_turn {
   uint64_t lapsed_since; /* T2; 0: nothing has changed since the attempt */
 
   /* T6 and T13. */
-  bool start_failed; /* the last attempt could not start the target ... */
-  bool share_failed; /* ... or that, or the sharing, has failed */
+  bool share_failed; /* the last attempt could not share, or start a service */
   bool gives_up;     /* it is moving the pools for a failing service */
   bool gave_up;      /* it has done so, and has not served well since */
   uint64_t changing_since, sound_since; /* 0: not now */

@@ -4,7 +4,6 @@
 #include "rules.h"
 
 #define CHANGE_TAKES (120 * TL_SECOND_MS)
-#define SERIES_LASTS (120 * TL_SECOND_MS) /* after its last failure */
 
 /* The watched link may be the uplink of every address, or of none. */
 enum tl_reach
@@ -46,27 +45,18 @@ judge_pools (const struct tl_takeover *t, struct tl_served *is)
     is->faults |= 1u << TL_FAULT_SERVICE;
 }
 
-/* A keeper restores a service at once, so a series of failures counts too.  A
- * move ends no conflict with another machine's address.  T16: the series may be
- * the administrator's restarts.
- */
+/* A move ends no conflict with another machine's address. */
 static void
-judge_service (const struct tl_takeover *t, struct tl_service_seen seen,
-               enum tl_part part, struct tl_served *is)
+judge_service (struct tl_service_seen seen, enum tl_part part,
+               struct tl_served *is)
 {
-  bool fails = seen.state == TL_SERVICE_STOPPED
-                   ? t->memory.turn.start_failed
-                   : seen.state == TL_SERVICE_DOWN ||
-                         (seen.failures >= TL_FAILURES &&
-                          seen.state != TL_SERVICE_UNREACHABLE);
+  bool fails =
+      seen.state == TL_SERVICE_STOPPED || seen.state == TL_SERVICE_DOWN;
 
-  if (fails || seen.state == TL_SERVICE_STOPPED ||
-      (seen.state == TL_SERVICE_UNREACHABLE &&
-       !(is->missing & 1u << TL_PART_LINK)))
+  if (fails || (seen.state == TL_SERVICE_UNREACHABLE &&
+                !(is->missing & 1u << TL_PART_LINK)))
     lack (is, part, !seen.partial);
-  if (fails &&
-      (seen.state == TL_SERVICE_STOPPED || seen.state == TL_SERVICE_DOWN ||
-       !tl_maintenance_within (&t->memory.maintenance, SERIES_LASTS)))
+  if (fails)
     is->faults |= 1u << TL_FAULT_SERVICE;
 }
 
@@ -83,13 +73,13 @@ judge (const struct tl_takeover *t, const struct tl_served_seen *seen)
   if (t->fence != TL_FENCE_OFF ? reach != TL_REACH_ALL
                                : seen->links.watched == TL_NO)
     is.faults |= 1u << TL_FAULT_LINK;
-  judge_service (t, seen->address, TL_PART_ADDRESS, &is);
-  judge_service (t, seen->nfs, TL_PART_NFS, &is);
+  judge_service (seen->address, TL_PART_ADDRESS, &is);
+  judge_service (seen->nfs, TL_PART_NFS, &is);
   if (seen->nfs.state == TL_SERVICE_DEGRADED && seen->nfs.partial)
     lack (&is, TL_PART_EXPORT, false);
   if (seen->lacks_dataset)
-    lack (&is, TL_PART_DATASET, false);
-  if (seen->lacks_dataset && t->peer.unlocks)
+    lack (&is, TL_PART_DATASET, seen->lacks_all);
+  if (seen->lacks_key && t->peer.unlocks)
     is.faults |= 1u << TL_FAULT_SERVICE;
   if (!t->derived.serving)
     is.faults = 0;
@@ -105,12 +95,6 @@ judge (const struct tl_takeover *t, const struct tl_served_seen *seen)
   return is;
 }
 
-static bool
-either_is (const struct tl_served_seen *seen, enum tl_service_state state)
-{
-  return seen->address.state == state || seen->nfs.state == state;
-}
-
 static struct tl_served
 of_primary (const struct tl_takeover *t, const struct tl_served_seen *seen,
             uint64_t lasts)
@@ -118,15 +102,13 @@ of_primary (const struct tl_takeover *t, const struct tl_served_seen *seen,
   struct tl_served is = judge (t, seen);
   bool moving = !t->memory.turn.tried || t->host.disturbed || t->host.leaving;
   bool changing = moving || (seen->starts && !t->memory.turn.unserved);
+  bool silent = seen->address.state == TL_SERVICE_UNKNOWN ||
+                seen->nfs.state == TL_SERVICE_UNKNOWN;
 
-  /* A service that neither a move nor a failure has stopped. */
-  if ((t->host.stopped && !t->host.leaving) ||
-      (either_is (seen, TL_SERVICE_STOPPED) && t->derived.serving &&
-       !changing && !t->memory.turn.start_failed))
+  if (t->host.stopped && !t->host.leaving)
     is.state = TL_CLIENTS_STOPPED;
   else if (is.missing == 0 && !moving)
-    is.state = either_is (seen, TL_SERVICE_UNKNOWN) ? TL_CLIENTS_UNKNOWN
-                                                    : TL_CLIENTS_SERVED;
+    is.state = silent ? TL_CLIENTS_UNKNOWN : TL_CLIENTS_SERVED;
   else if (changing && lasts < CHANGE_TAKES)
     is.state = TL_CLIENTS_CHANGING;
   else if (is.missing == 0)

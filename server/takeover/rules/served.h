@@ -41,9 +41,11 @@ enum tl_fault { TL_FAULT_IMPORT, TL_FAULT_SERVICE, TL_FAULT_LINK, TL_FAULTS };
 struct tl_served_seen {
   struct tl_service_seen address, nfs;
   struct tl_links links;
-  bool lacks_dataset; /* an attempt could not mount it, nor could a repair */
-  bool unit_failed;
-  bool starts; /* a worker is trying to serve */
+  bool lacks_dataset; /* or its share; see tl_mount_is_missing */
+  bool lacks_all;     /* ... and nothing else is left for any client */
+  bool lacks_key;     /* only that keeps a repair from mounting a dataset */
+  bool unit_failed;   /* or it is stopped, or a LUN is missing */
+  bool starts;        /* a worker is trying to serve */
 };
 
 struct tl_served {
@@ -69,7 +71,7 @@ struct tl_way {
 
   /* The watcher's last move. */
   uint64_t ended_at, pause;
-  bool withdrew; /* it has stopped the services */
+  bool in_vain;  /* it has stopped the services, and the pools have stayed */
   unsigned busy; /* so many in a row have found a pool busy */
 };
 
@@ -79,7 +81,7 @@ void tl_served_note (struct tl_takeover *takeover,
 
 /* The watcher begins a TL_STEP_MOVE; and that move has ended. */
 void tl_served_note_move (struct tl_turn *turn, enum tl_reason reason);
-void tl_served_note_moved (struct tl_way *way, bool withdrew, bool busy,
+void tl_served_note_moved (struct tl_way *way, bool in_vain, bool busy,
                            uint64_t now);
 
 /* Would a holder of a pool soon matter?  And the result of a look for one. */

@@ -18,8 +18,8 @@
   (3600 * TL_SECOND_MS)                   /* T4 resets at most this often      \
                                            */
 #define TL_FAILED_FOR (10 * TL_SECOND_MS) /* T12 waits this long */
-#define TL_FAILURES 5 /* T13: a series of so many is an outage */
-#define TL_SOUND_FOR (600 * TL_SECOND_MS) /* ... and this long a recovery */
+#define TL_FAILURES 5 /* a series of so many is worth a warning */
+#define TL_SOUND_FOR (600 * TL_SECOND_MS) /* T13: this long is a recovery */
 #define TL_BOOT_WAIT (120 * TL_SECOND_MS) /* W6: for a peer that boots */
 #define TL_BOOT_TAKES                                                          \
   (600 * TL_SECOND_MS) /* at most, until the agent starts                      \

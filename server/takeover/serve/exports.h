@@ -6,6 +6,11 @@
 
 #define ZFS_EXPORTS "/etc/exports.d/zfs.exports" /* written from sharenfs */
 
+/* A pool's datasets for zfs-mount-generator, and where setup keeps that file.
+ */
+#define ZFS_MOUNT_LIST "/etc/zfs/zfs-list.cache/%s"
+#define ZFS_MOUNT_LIST_ASIDE "/etc/zfs/zfs-list.%s.before-twinlog"
+
 /* Has what exportfs would leave out.  It is read last, so any other line wins.
  */
 #define OWN_EXPORTS "/etc/exports.d/zz-twinlog.exports"

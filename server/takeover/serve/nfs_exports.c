@@ -137,7 +137,8 @@ find_lacking (const struct plan *plan, char advice[HEALTH_ADVICE_SIZE])
            !json_object_get (plan->hosts.unresolved, client)) &&
           !is_spoiled (plan, line))
         snprintf (advice, HEALTH_ADVICE_SIZE,
-                  "%.150s is not exported to %.80s; run exportfs -r to see why",
+                  "%.150s is not exported to %.80s; run exportfs -r, or remove "
+                  "that export",
                   line->directory, client);
   }
   json_decref (table);
@@ -314,7 +315,7 @@ is_retry_due (const json_t *record)
          labs (time (NULL) - last.st_mtime) >= RETRY_SECONDS << retries;
 }
 
-/* An export that has gone without any fault was withdrawn on purpose.  The
+/* An export that has gone without any fault is reported, but not restored.  The
  * table keeps a name that stops resolving, so the addresses only stand by.  But
  * any exportfs, even with -u, and a restart of rpc.mountd drop that name.
  * A name that no longer exists must not wait for that.
@@ -347,6 +348,10 @@ nfs_exports_repair (const struct serve_config *config, bool changed)
     store_record (json_pack ("{s:O*}", "cause", cause));
   else if (is_retry_due (record))
     apply (&plan, false, number_in (record, "retries") + 1);
+  else if (!json_object_get (record, "result") && find_lacking (&plan, advice))
+    store_record (json_pack ("{s:O*, s:o, s:i}", "cause", before, "result",
+                             fault ("an export is missing", advice, true),
+                             "retries", RETRIES));
   end (&plan);
 }
 

@@ -279,6 +279,10 @@ machine_has_services (void)
 bool
 machine_set_services (enum services_verb verb)
 {
+  if (verb == SERVICES_EXPECT_STOP)
+    return !self.machine->stopping;
+  if (verb == SERVICES_START_OWN)
+    verb = SERVICES_START;
   if (verb != SERVICES_START)
     decisions_check_stop ();
   process_act (false);

@@ -68,7 +68,7 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   import->mounted |= !order->only;
   import->mounts |= wanted & unlocked (import);
   if (wanted & ~import->mounts)
-    lack (missing, "a dataset is locked: %s", order->key_remedy);
+    lack (missing, "a dataset is locked");
   shares = !order->only && noted == 0 && !process_fails (3);
   if (shares)
     import->exports = import->mounts;
@@ -152,12 +152,23 @@ machine_mount_facts (const char *name, struct datasets *all,
           .name = names[pool_named (name)][i],
           .mount = {.automatic = true,
                     .mounted = import->mounts >> i & 1,
+                    .locked = !(unlocked (import) >> i & 1),
+                    .declared = true,
+                    .unshared = (import->mounts & ~import->exports) >> i & 1,
+                    .exported = import->exports >> i & 1,
                     .note =
                         pool->noted >> i & 1 ? TL_MOUNT_NO : TL_MOUNT_UNNOTED}};
   facts->any = import && import->mounts;
   all->newest = 1;
   all->known = pool->known;
   return import;
+}
+
+void
+machine_explain_absence (const struct dataset *dataset, struct absence *into)
+{
+  if (dataset->mount.locked)
+    snprintf (into->locked, sizeof into->locked, "%s", dataset->name);
 }
 
 bool

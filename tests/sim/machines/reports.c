@@ -162,6 +162,7 @@ reports_show (struct sim *sim, const struct machine *machine,
                                .peer_parameters = true,
                                .arbiter_shared = TL_YES};
   struct tl_verdict verdict;
+  bool ready = true;
 
   show (sim, node, &system->own, true, &status->own);
   show (sim, node, &system->peer, is_current (sim, node, &system->peer),
@@ -178,6 +179,8 @@ reports_show (struct sim *sim, const struct machine *machine,
   for (unsigned i = 0; i < verdict.n; i++) {
     struct tl_verdict_entry entry = verdict.entries[i];
 
+    ready &= entry.weight < TL_WEIGHT_UNKNOWN ||
+             tl_finding_is (entry.finding, TL_IS_PAST);
     if (entry.machine != 1 && entry.weight > TL_WEIGHT_WARNING)
       status->own_findings.has[entry.finding] = true;
     if (entry.machine == 1 && (entry.weight > TL_WEIGHT_WARNING ||
@@ -186,7 +189,7 @@ reports_show (struct sim *sim, const struct machine *machine,
     }
     status->finding_texts[entry.finding] = tl_finding_word (entry.finding);
   }
-  return verdict.entries[0].weight < TL_WEIGHT_UNKNOWN;
+  return ready;
 }
 
 bool

@@ -24,7 +24,7 @@ name_units (const struct units *units, enum unit_state state, const char *is,
       continue;
     inspect_found (into, TL_FINDING_UNIT_DOWN, "%s %s; %s %s%s%s", unit->name,
                    is, remedy, quote, unit->name, quote);
-    if (state == UNIT_FAILED)
+    if (state != UNIT_CHANGING)
       into->is.unit_failed = TL_YES;
   }
 }

@@ -1,11 +1,13 @@
 /* Who else would import a pool, without a fence. */
 #include "machine/inspect/inspect.h"
 #include "lib/cleanup.h"
+#include "serve/exports.h"
 
 #include <ctype.h>
 #include <glob.h>
 #include <string.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 /* The file is a packed nvlist, which has each pool's GUID as 8 bytes.  It may
  * list a pool that is not imported here, so zpool cannot tell.
@@ -121,6 +123,9 @@ inspect_importers (const struct labelled *pool, struct inspection *into)
 {
   if (pool->guid && is_cached (pool->guid))
     inspect_found (into, TL_FINDING_CACHEFILE, "%s", pool->name);
+  if (access (host_path (ZFS_MOUNT_LIST, pool->name), F_OK) == 0)
+    inspect_found (into, TL_FINDING_MOUNT_GENERATOR, ZFS_MOUNT_LIST,
+                   pool->name);
   inspect_units (pool->name, into);
   inspect_proxmox (pool->name, into);
   inspect_initrd (into);

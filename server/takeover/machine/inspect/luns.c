@@ -99,6 +99,8 @@ compare_lio (const struct layout *layout, const json_t *saved,
     if (!lacking && is_absent (host_path (ISCSI "%s", path)))
       lacking = json_string_value (item);
   find_unsaved (luns, unsaved);
+  if (lacking)
+    into->is.unit_failed = TL_YES;
   if (unsaved[0] && (gone || lacking))
     inspect_found (
         into, TL_FINDING_LUN_MISSING,
@@ -163,9 +165,11 @@ inspect_luns (struct inspection *into)
   char path[PATH_MAX];
 
   inspect_lio (into);
-  if (acks_tgt_lacks (path))
+  if (acks_tgt_lacks (path)) {
+    into->is.unit_failed = TL_YES;
     inspect_found (into, TL_FINDING_LUN_MISSING,
                    "tgt lacks %s; correct the device or /etc/tgt, and run "
                    "systemctl restart tgt",
                    path);
+  }
 }

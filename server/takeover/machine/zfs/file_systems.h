@@ -19,8 +19,8 @@ struct file_system {
   bool nfs, smb;  /* ZFS shares it */
   unsigned depth; /* of POINT */
   uint64_t created;
-  struct tl_mount facts; /* without IN_PLACE, READONLY and OWED */
-  bool wanted, due;      /* for the caller */
+  struct tl_mount facts;  /* only those that the listing tells */
+  bool wanted, due, late; /* for the caller */
 };
 
 struct file_systems {

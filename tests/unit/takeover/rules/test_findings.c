@@ -1,7 +1,7 @@
 /* The table of findings, and sets of them. */
 #include "unit.h"
 
-#include "rules/findings.h"
+#include "rules/readiness.h"
 
 #include <string.h>
 
@@ -23,12 +23,18 @@ START_TEST (words)
 }
 END_TEST
 
-/* A node that ignores an unknown advisory must reach the same verdict. */
+/* A node that ignores an unknown advisory must take the same steps. */
 START_TEST (advisories_are_warnings)
 {
   for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
     if (tl_finding_is (f, TL_IS_ADVISORY)) {
-      ck_assert_int_eq (tl_finding_table[f].standby, TL_WEIGHT_WARNING);
+      ck_assert_int_eq (tl_readiness_for_move (tl_findings_only (f)), TL_YES);
+      ck_assert_int_eq (
+          tl_readiness_for_reset (tl_findings_only (f), (struct tl_findings){}),
+          TL_YES);
+      ck_assert_int_eq (tl_finding_table[f].standby,
+                        tl_finding_is (f, TL_IS_PAST) ? TL_WEIGHT_UNKNOWN
+                                                      : TL_WEIGHT_WARNING);
       ck_assert_int_le (tl_finding_table[f].serving, TL_WEIGHT_WARNING);
     }
   ck_assert (!tl_finding_is (TL_FINDINGS, TL_IS_ADVISORY));

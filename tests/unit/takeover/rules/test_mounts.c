@@ -9,7 +9,8 @@
 
 START_TEST (exceptions)
 {
-  struct tl_mounting pool = {.complete = true, .settled = true, .any = true};
+  struct tl_mounting pool = {
+      .complete = true, .settled = true, .served = true, .any = true};
 
   note_is (NO, .automatic = true);
   note_is (NO, .automatic = true, .has_twin = true);
@@ -26,9 +27,11 @@ END_TEST
 
 START_TEST (in_doubt_only_mounts_count)
 {
-  for (int doubt = 0; doubt < 3; doubt++) {
-    struct tl_mounting pool = {
-        .complete = doubt != 0, .settled = doubt != 1, .any = doubt != 2};
+  for (int doubt = 0; doubt < 4; doubt++) {
+    struct tl_mounting pool = {.complete = doubt != 0,
+                               .settled = doubt != 1,
+                               .any = doubt != 2,
+                               .served = doubt != 3};
 
     note_is (UNNOTED, .automatic = true);
     note_is (NO, .automatic = true, .note = TL_MOUNT_NO);
@@ -37,6 +40,31 @@ START_TEST (in_doubt_only_mounts_count)
     note_is (YES, .manual = true, .note = TL_MOUNT_YES);
     note_is (YES, .manual = true, .mounted = true, .in_place = true);
   }
+}
+END_TEST
+
+#define is_missing(...) tl_mount_is_missing (&(struct tl_mount){__VA_ARGS__})
+
+START_TEST (declared_dataset_is_missed)
+{
+  struct tl_mounting pool = {
+      .complete = true, .settled = true, .served = true, .any = true};
+
+  note_is (UNNOTED, .automatic = true, .declared = true);
+  note_is (YES, .manual = true, .declared = true, .note = TL_MOUNT_YES);
+  ck_assert (is_missing (.automatic = true, .declared = true));
+  ck_assert (
+      is_missing (.manual = true, .declared = true, .note = TL_MOUNT_YES));
+  ck_assert (is_missing (.mounted = true, .unshared = true));
+  ck_assert (!is_missing (.automatic = true));
+  ck_assert (!is_missing (.declared = true, .note = TL_MOUNT_YES));
+  ck_assert (!is_missing (.manual = true, .declared = true));
+
+  /* A backup that was never mounted. */
+  pool.served = false;
+  note_is (NO, .automatic = true, .declared = true, .fresh = true);
+  ck_assert (
+      !is_missing (.automatic = true, .declared = true, .note = TL_MOUNT_NO));
 }
 END_TEST
 
@@ -76,5 +104,5 @@ START_TEST (known_only_with_its_note)
 }
 END_TEST
 
-UNIT_MAIN ("mounts", exceptions, in_doubt_only_mounts_count, plans,
-           known_only_with_its_note)
+UNIT_MAIN ("mounts", exceptions, in_doubt_only_mounts_count,
+           declared_dataset_is_missed, plans, known_only_with_its_note)

@@ -43,30 +43,15 @@ START_TEST (moves_wait_and_begin_anew)
 }
 END_TEST
 
-START_TEST (restarts_are_no_fault)
-{
-  begin_maintenance ();
-  seen.nfs.failures = TL_FAILURES;
-  passes (60 * SECOND);
-  order (0);
-  passes (119 * SECOND);
-  because (NOTHING, SERVES);
-  passes (TL_LOST_FOR);
-  because (MOVE, SERVICE_FAILS);
-}
-END_TEST
-
-START_TEST (failed_move_returns)
+START_TEST (unimported_pool_moves)
 {
   begin_maintenance ();
   pools[0].place = TL_POOL_AWAY;
   t.derived.serving = false;
   t.memory.turn.unserved = t.derived.failing = true;
-  passes (60 * SECOND);
-  next_is (NOTHING);
   t.derived.due = true;
+  passes (TL_FAILED_FOR - SECOND);
   next_is (TAKE_OVER);
-  t.memory.turn.moved_in = t.node.view;
   passes (TL_FAILED_FOR);
   because (MOVE, CANNOT_SERVE);
 }
@@ -234,6 +219,6 @@ START_TEST (peer_corrects_a_record)
 END_TEST
 
 UNIT_MAIN ("takeover_maintenance", moves_wait_and_begin_anew,
-           restarts_are_no_fault, failed_move_returns,
-           resets_wait_for_the_grace, ousted_machine_resets, later_order_wins,
-           nobody_prolongs_it, peer_corrects_a_record)
+           unimported_pool_moves, resets_wait_for_the_grace,
+           ousted_machine_resets, later_order_wins, nobody_prolongs_it,
+           peer_corrects_a_record)

@@ -23,13 +23,16 @@ START_TEST (states)
   seen.nfs.state = TL_SERVICE_DEGRADED;
   seen.lacks_dataset = seen.unit_failed = true;
   state_is ("in-part", PART (DATASET) | PART (UNIT));
+  seen.lacks_all = true;
+  state_is ("not-served", PART (DATASET) | PART (UNIT));
+  ck_assert_uint_eq (t.derived.served.faults, 0);
   seen.lacks_dataset = seen.unit_failed = false;
   seen.links.dead = 1;
   seen.address = (struct tl_service_seen){TL_SERVICE_UNREACHABLE, 0, true};
   state_is ("in-part", PART (LINK));
   seen.links.dead = 2;
   state_is ("not-served", PART (LINK));
-  ck_assert_uint_eq (now - t.derived.served.since, 2 * SECOND);
+  ck_assert_uint_eq (now - t.derived.served.since, 3 * SECOND);
   seen.links.dead = 0;
   seen.links.watched = TL_NO;
   state_is ("in-part", PART (LINK));
@@ -43,10 +46,12 @@ START_TEST (states)
 
   begin_watching ();
   seen.nfs.state = TL_SERVICE_STOPPED;
+  state_is ("not-served", PART (NFS));
+  t.host.stopped = true;
   state_is ("stopped", PART (NFS));
   t.memory.turn.unserved = t.memory.turn.share_failed = true;
   state_is ("stopped", PART (NFS) | PART (SHARE));
-  t.memory.turn.unserved = false;
+  t.memory.turn.unserved = t.host.stopped = false;
   t.host.disturbed = true;
   state_is ("changing", PART (NFS));
   lasts (120 * SECOND);
@@ -68,22 +73,22 @@ END_TEST
 START_TEST (only_an_outage_moves)
 {
   for (enum tl_service_state state = 0; state < TL_SERVICE_DOWN; state++) {
+    if (state == TL_SERVICE_STOPPED)
+      continue;
     begin_watching ();
-    seen.nfs = (struct tl_service_seen){state, TL_FAILURES - 1, false};
+    seen.nfs = (struct tl_service_seen){state, 2 * TL_FAILURES, false};
     lasts (TL_LINK_WAIT);
     because (NOTHING, SERVES);
+    ck_assert (state == TL_SERVICE_UNREACHABLE || !t.derived.served.missing);
   }
-  seen.nfs.failures = TL_FAILURES;
-  lasts (TL_LINK_WAIT);
-  because (NOTHING, SERVES);
-  seen.nfs.state = TL_SERVICE_UP;
+  seen.nfs.state = TL_SERVICE_DOWN;
   lasts (TL_LOST_FOR - SECOND);
   because (WAIT, SERVICE_FAILS);
   lasts (SECOND);
   because (MOVE, SERVICE_FAILS);
 
   begin_watching ();
-  t.derived.due = t.memory.turn.start_failed = true;
+  t.derived.due = true;
   seen.nfs.state = TL_SERVICE_STOPPED;
   lasts (TL_LOST_FOR);
   because (MOVE, SERVICE_FAILS);
@@ -166,15 +171,20 @@ START_TEST (moves_once)
   lasts (TL_SOUND_FOR);
   seen.nfs.state = TL_SERVICE_DOWN;
   lasts (TL_LOST_FOR);
-  because (WAIT, MOVED_ONCE);
+  because (MOVE, SERVICE_FAILS); /* its own mark keeps no pool here */
   tl_takeover_report (&t, &report);
   ck_assert (report.gave_up);
+  t.peer.report.gave_up = true;
+  lasts (SECOND);
+  because (WAIT, MOVED_ONCE);
   seen.links.dead = 2;
   lasts (TL_LINK_WAIT);
   because (MOVE, LINK_DOWN);
   seen.links.dead = 0;
   seen.nfs.state = TL_SERVICE_UP;
   lasts (TL_SOUND_FOR + SECOND);
+  ck_assert (!t.memory.turn.gave_up);
+  t.peer.report.gave_up = false;
   seen.nfs.state = TL_SERVICE_DOWN;
   lasts (TL_LOST_FOR);
   because (MOVE, SERVICE_FAILS);
@@ -263,10 +273,14 @@ START_TEST (no_client_is_worse_off)
   because (WAIT, PEER_NOT_READY);
 
   begin_watching ();
-  seen.lacks_dataset = true;
+  seen.lacks_dataset = seen.lacks_key = true;
   lasts (TL_LINK_WAIT);
   because (NOTHING, SERVES);
   t.peer.unlocks = true;
+  seen.lacks_key = false;
+  lasts (TL_LINK_WAIT);
+  because (NOTHING, SERVES);
+  seen.lacks_key = true;
   lasts (TL_LOST_FOR);
   because (MOVE, SERVICE_FAILS);
 }
@@ -307,10 +321,10 @@ START_TEST (without_takeover_only_the_watched_link)
 END_TEST
 
 static void
-move_fails (bool withdrew, uint64_t pause)
+move_fails (bool in_vain, uint64_t pause)
 {
   because (MOVE, LINK_DOWN);
-  tl_served_note_moved (&t.memory.way, withdrew, true, now);
+  tl_served_note_moved (&t.memory.way, in_vain, true, now);
   lasts ((pause - 1) * SECOND);
   because (WAIT, POOL_BUSY);
   lasts (SECOND);
@@ -323,10 +337,13 @@ START_TEST (failed_move_is_repeated)
   t.derived.hang.moves = true;
   seen.links.dead = 1;
   lasts (TL_LINK_WAIT);
-  for (uint64_t pause = 5; pause <= 320; pause *= 2)
-    move_fails (true, pause);
+  move_fails (false, 5);
   move_fails (true, 600);
+  move_fails (false, 20);
   move_fails (false, 30);
+  t.derived.hang.moves = false;
+  seen.links.dead = 2;
+  move_fails (true, 30);
 }
 END_TEST
 
