@@ -87,7 +87,6 @@ import (const struct setup_job *job)
 static void
 import_at_boot (const struct setup_job *job)
 {
-  setup_move_mount_list (job, true);
   if (undo_boot_scans ())
     return;
   setup_do (job, WORDS ("zpool", "set", "cachefile=", job->pool));
@@ -271,7 +270,8 @@ forget (const struct setup_job *job)
                 ".txg{,.new}");
   setup_delete (host_path ("/run/twinlog-%s.", volume),
                 "{settings,write-through,held,registering,stopped,disturbed,"
-                "serial.[0-9]*}");
+                "failed,serial.[0-9]*}");
+  setup_move_mount_list (job, true);
   if (job->facts.file)
     setup_delete (job->parameters.config.state,
                   "{.saved,.peer,.key,.checkpoint,.lock,}{.new,}");

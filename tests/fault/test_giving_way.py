@@ -8,6 +8,7 @@ from lib import mounts, pair
 from lib.agents import POWER, TELLS, WAIT, Site
 from lib.mounts import zfs
 from lib.pair import FAILED, check, contains, equal, stays, wait_for
+from lib.verdicts import prepared, verdict
 
 CARRIER = 'sys/class/net/eth0/carrier'
 START, STOP = 'start twinlog-serving@', 'stop twinlog-serving@'
@@ -24,6 +25,10 @@ def becomes(machine, state, *missing):
     wait_for(is_there, f'{machine.name} is {state} {missing}', WAIT, 0.1)
 
 
+def lacks(machine, text):
+    wait_for(lambda: clients(machine)['text'] == text, text, 2 * WAIT, 0.1)
+
+
 def hold(machine):
     """A shell has its working directory on the pool."""
     machine.write('proc/self/mountinfo', '30 1 0:50 / /tank rw - zfs tank rw\n')
@@ -34,7 +39,8 @@ def hold(machine):
 
 
 def test_repair():
-    """Only the missing dataset is mounted, also by a restarted agent."""
+    """Only what the agent has failed to mount is repaired, also by a restarted
+    agent.  The rest is missing until it is restored or retired."""
     site = mounts.install(Site(deadline=5))
     a = site.a
     for name in ('late', 'closed', 'unshared'):
@@ -45,7 +51,7 @@ def test_repair():
         machine.follow()
     becomes(a, 'in-part', 'dataset')
     a.has_peer_report()
-    equal(clients(a)['text'], 'tank/late is locked or not mounted', 'its text')
+    contains(clients(a)['text'], ['tank/late is', 'not mounted'], 'its text')
     equal(clients(a, 'peer-service')['state'], 'standby', 'the state of b')
     a.stop_agent()
     zfs(a, 'unmount tank/closed', 'unshare tank/unshared')
@@ -55,9 +61,33 @@ def test_repair():
     a.says('is still not mounted')
     os.unlink(blocked)
     a.says('all datasets of pool tank are served now')
-    becomes(a, 'served')
+    lacks(a, 'tank/closed is not mounted')
     equal(mounts.served(a), expected, 'mounts and exports')
-    equal(a.told(START), 1, 'starts of the target')
+    equal((a.told(START), mounts.notes(a)), (1, {}), 'starts and notes')
+    zfs(a, 'set canmount=off tank/closed')
+    lacks(a, 'tank/unshared is not shared')
+    zfs(a, 'unmount tank')
+    becomes(a, 'not-served', 'dataset')
+    a.run('move', '--take')
+    becomes(a, 'served')
+
+
+def test_late_mount_hides_nothing():
+    site = mounts.install(Site(deadline=5))
+    a = site.a
+    zfs(a, 'create keystatus=unavailable keylocation=file:///key tank/home',
+        'create sharenfs=rw=* tank/home/public')
+    site.pair.create()
+    a.follow()
+    lacks(a, 'tank/home is locked')
+    report = a.write('tank/home/report', '')
+    a.write('key', '')
+    a.says('loading the key of tank/home has succeeded')
+    lacks(a, 'tank/home is not mounted, and would hide the files in /tank/home')
+    equal(mounts.served(a), ['tank /tank zfs rw 0 0'], 'the mounts')
+    os.unlink(report)
+    becomes(a, 'served')
+    contains('\n'.join(mounts.served(a)), ['/tank/home/public *'], 'the shares')
 
 
 def test_failed_start():
@@ -72,7 +102,7 @@ def test_failed_start():
     zfs(a, 'unmount tank/closed')
     expected = mounts.served(a)
     a.write('bin/systemctl', TELLS)
-    becomes(a, 'served')
+    becomes(a, 'not-served', 'dataset')
     equal(mounts.served(a), expected, 'mounts and exports')
 
 
@@ -116,6 +146,28 @@ def test_stop_stands():
     equal(b.told('power'), 1, 'power commands')
 
 
+def test_stop_beside_a_failing_import():
+    """It stands.  That machine is then not called ready, but gets a move."""
+    site = prepared().start()
+    a, b = site.nodes
+    failing = b.write('fail-import', '')
+    pair.run(a.words('move'), env=a.environment(), timeout=4 * WAIT)
+    a.serves()
+    site.settle(a)
+    verdict(a, 'unknown', ['failed-before@b'])
+    a.power_cut()
+    b.node.wait(WAIT, role='Primary', next_reason='not-served')
+    check(b.told('start twinlog-serving-stop@'), 'nothing would record a stop')
+    b.write('run/twinlog-slog0.stopped', '')
+    becomes(b, 'stopped', 'pool')
+    os.unlink(failing)
+    stays(lambda: not b.has(), 5, 'the stop stands')
+    b.run('move', '--take')
+    becomes(b, 'served')
+    wait_for(lambda: not (b.root / 'run/twinlog-slog0.failed').exists(),
+             'the failure is forgotten', WAIT)
+
+
 def test_holder():
     a = Site(deadline=5, watch_link='eth0').start().a
     hold(a)
@@ -151,5 +203,6 @@ def test_lost_link():
 
 
 if __name__ == '__main__':
-    pair.main(test_repair, test_failed_start, test_key_of_no_mount,
-              test_stop_stands, test_holder, test_lost_link)
+    pair.main(test_repair, test_late_mount_hides_nothing, test_failed_start,
+              test_key_of_no_mount, test_stop_stands,
+              test_stop_beside_a_failing_import, test_holder, test_lost_link)

@@ -33,7 +33,8 @@ def test_carried():
     equal(served(b), before, 'the mounts and shares after a restart')
 
     # Nobody asks for a check.
-    zfs(b, 'share tank/closed', 'unmount tank/hand', 'unmount tank/replica')
+    zfs(b, 'share tank/closed', 'set sharenfs=off tank/hand',
+        'unmount tank/hand', 'unmount tank/replica')
     before = served(b)
     pair.wait_for(lambda: notes(b) == {'tank/ro': 'ro', 'tank/replica': 'no'},
                   'the notes follow', WAIT, 0.5)

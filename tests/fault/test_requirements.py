@@ -48,7 +48,8 @@ def test_features_and_importers():
     a.write('proc/cmdline', 'ro root=ZFS=rpool/ROOT/debian\n')
     verdict(a, 'ready')
     b.write('proc/cmdline', 'ro root=zfs:AUTO\n')
-    verdict(a, 'ready', warnings=['importer@b'])
+    b.write('etc/zfs/zfs-list.cache/tank', '')
+    verdict(a, 'ready', warnings=['importer@b', 'mount-generator@b'])
 
 
 def test_keys():

@@ -204,7 +204,7 @@ def test_bad_export():
 
 
 def test_judged_by_result():
-    """Only what was never there is missing."""
+    """A withdrawn export is missing too, but is not restored."""
     server = with_exportfs()
     server.write('/etc/exports', '/a *(rw)\n/b *(rw)\n')
     server.write('/run/ignored', '/b')
@@ -217,6 +217,8 @@ def test_judged_by_result():
     exports(server, '/a *(rw)', '/b *(rw)')
     server.write(ETAB, '/a *(rw)\n')
     pair.stays(lambda: '/b' not in read(server, ETAB), 4, 'it is restored')
+    reports(server, 'nfs', 'partial=yes', '/b is not exported to *')
+    server.write(ETAB, '/a *(rw)\n/b *(rw)\n')
     reports(server, 'nfs', 'state=up')
 
 

@@ -17,6 +17,7 @@ CACHEFILE = f'{KSTAT}/tank/cachefile'
 PENDING = 'etc/twinlog/slog0.pending'
 # A file that cannot be written, or the last command that takes effect.
 ALONE = ('etc/twinlog-node', 'etc/twinlog/slog0.conf', 'arbiter', 'enable')
+MOUNT_LIST = 'etc/zfs/zfs-list.cache/tank'
 STEPS = (*ALONE, 'create', 'add')
 
 
@@ -28,6 +29,8 @@ class Site(fresh.Site):
         self.words += [f'deadline={pair.patient(3)}']
         self.words.remove('deadline=30')
         self.undo = [*self.short, '--undo']
+        self.b.write(MOUNT_LIST, '')
+        self.a.write(MOUNT_LIST, '')
         self.before = self.files()
 
     def files(self):
@@ -51,6 +54,8 @@ class Site(fresh.Site):
 
     def finish(self):
         contains(self.a.setup(*self.words), ['No mail can be sent'], 'setup')
+        check(not any((one.root / MOUNT_LIST).exists() for one in self.nodes),
+              'zfs-mount-generator still has its list')
         self.settle(self.a)
         return self
 

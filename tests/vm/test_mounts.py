@@ -19,8 +19,7 @@ zfs create -o canmount=noauto -o {Site.share} tank/hand
 zfs mount tank/hand; zfs share tank/hand; zfs create tank/hand/child
 zfs create -o canmount=noauto tank/hand/idle
 zfs create -o canmount=noauto 'tank/read only'; zfs mount -o ro 'tank/read only'
-zfs create -o {Site.share} tank/closed; zfs create tank/closed/child
-zfs unmount tank/closed
+zfs create -u -o {Site.share} tank/closed; zfs create -u tank/closed/child
 exec 3>/tank/hand/open; echo deleted >&3; rm /tank/hand/open
 zfs snapshot tank/hand@1; exec 3>&-; zfs snapshot tank/hand@2
 zfs send tank/hand@1 | zfs receive -u tank/replica
@@ -105,7 +104,8 @@ def test_many():
     active.run(MANY, 900)
     for left_out in ('none', 'tank/u/g3/user3'):
         if left_out != 'none':
-            active.run(f'zfs unmount {left_out}')
+            active.run(f'zfs set sharenfs=off {left_out} && exportfs -r &&'
+                       f' zfs unmount {left_out}')
         takeover.warnings(active)
         active.run('zpool sync')
         before, began = served(active), time.monotonic()

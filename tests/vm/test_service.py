@@ -113,6 +113,7 @@ def exports_return(service):
     """Clients get errors meanwhile."""
     service.active.run('exportfs -au')
     service.active.wait(f'exportfs | grep {DATA}')
+    await_nfs(service, 'up')
     in_new_mount(service.site, options='vers=4.2')
     equal(service.load.judge(service.active, 0).lost, 0, 'lost records')
 
@@ -187,7 +188,8 @@ def starts_without_recorders(site):
         a.run(f'umount -l /usr/sbin/{daemon}')
         wait_for(lambda: takeover.status(a)['service']['nfs'] == state,
                  f'NFS is {state}', SLOW / 4, 1)
-    a.run(f'systemctl restart twinlog-nfs@{VOLUME}')
+    a.run(f'systemctl stop twinlog-nfs@{VOLUME}')  # the agent starts it again
+    takeover.await_service(a)
     for version in ('3', '4.2'):
         in_new_mount(site, 'flock served true', f'vers={version}')
     site.b.run(f'systemctl start twinlog-pools@{VOLUME}')

@@ -179,9 +179,10 @@ describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
           absent->dataset, absent->occupied);
   else if (part == TL_PART_DATASET)
     lack (text, "%s is %s", served_lacks_dataset (w),
-          absent->locked[0]  ? "locked"
-          : absent->unshared ? "not shared"
-                             : "not mounted");
+          !absent->dataset[0] ? "locked or not mounted"
+          : absent->locked[0] ? "locked"
+          : absent->unshared  ? "not shared"
+                              : "not mounted");
   else if (part == TL_PART_EXPORT)
     lack (text, "%s", w->services[SERVICE_NFS].detail);
   else

@@ -177,7 +177,9 @@ machine_explain_absence (const struct dataset *dataset, struct absence *into)
                     .limit = PATIENCE,
                     .stderr_apart = true};
 
-  if (!dataset->mount.mounted && host_has_entries (dataset->point) != TL_NO)
+  if (!dataset->mount.mounted &&
+      (dataset->mount.automatic || dataset->mount.manual) &&
+      host_has_entries (dataset->point) != TL_NO)
     snprintf (into->occupied, sizeof into->occupied, "%s", dataset->point);
   if (!dataset->mount.locked)
     return;

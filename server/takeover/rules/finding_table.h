@@ -167,7 +167,7 @@ FINDING (TL_FINDING_NFS_OFF_POOL, "nfs-off-pool", PREVENTS, PREVENTS,
          "name a directory there")
 FINDING (TL_FINDING_LINK_DOWN, "link-down", PREVENTS, WARNING, 0,
          "the link of watch-link= is down", "check its cable")
-FINDING (TL_FINDING_FAILED_BEFORE, "failed-before", UNKNOWN, NONE,
+FINDING (TL_FINDING_FAILED_BEFORE, "failed-before", UNKNOWN, UNKNOWN,
          TL_IS_ADVISORY | TL_IS_PAST,
          "this machine could not serve the pools when it last tried",
          "correct the cause in journalctl -u twinlog-pools@VOLUME there, and "

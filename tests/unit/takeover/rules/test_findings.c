@@ -35,7 +35,8 @@ START_TEST (advisories_are_warnings)
       ck_assert_int_eq (tl_finding_table[f].standby,
                         tl_finding_is (f, TL_IS_PAST) ? TL_WEIGHT_UNKNOWN
                                                       : TL_WEIGHT_WARNING);
-      ck_assert_int_le (tl_finding_table[f].serving, TL_WEIGHT_WARNING);
+      ck_assert_int_le (tl_finding_table[f].serving,
+                        tl_finding_table[f].standby);
     }
   ck_assert (!tl_finding_is (TL_FINDINGS, TL_IS_ADVISORY));
 }
