@@ -55,9 +55,6 @@ look_at_datasets (struct watcher *w)
   struct served_record record;
 
   w->lacking[0] = '\0';
-  /* An attempt mounts everything, and only a new pass knows its result. */
-  if (!a->facts.derived.serving || a->facts.host.busy || a->facts.host.stopped)
-    mounts_forget (w);
   if (!a->facts.derived.serving)
     return;
   record = served_load (a);
