@@ -57,6 +57,7 @@ disk_store (struct sim *sim, struct node *node)
              rng_percent (rng, 50 + sim->disk_failing);
   uint64_t delay = rng_between (rng, 50, sim->disk_delay);
 
+  bad |= node->disk_dead_until > sim->now;
   if (node->disk_slow_until > sim->now) {
     sim_count (sim, T_RECORDS_SLOW);
     delay +=
@@ -99,6 +100,7 @@ disk_stored (struct sim *sim, struct node *node, bool ok)
     node->stored_id = node->record.view.id;
   }
   sim_count (sim, ok ? T_RECORDS : T_RECORDS_FAILED);
+  sim->spools.of[node->index].store_failed = !ok;
   node->storing = false;
   event.stored.ok = ok;
   event.stored.reason = ok ? NULL : "no space left on device";

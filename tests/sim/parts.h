@@ -133,8 +133,9 @@ struct node {
   bool has_durable;   /* as a power cut leaves it */
   struct tl_record durable;
   uint64_t disk_bad_until, disk_slow_until, disk_stuck_until;
-  bool misplaced; /* what is there is the other node's */
-  bool unacted;   /* no process has acted on it since it was written */
+  uint64_t disk_dead_until; /* the spool's too */
+  bool misplaced;           /* what is there is the other node's */
+  bool unacted; /* no process has acted on it since it was written */
 
   struct settings file;
 

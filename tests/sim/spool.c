@@ -60,7 +60,8 @@ spool_reset (struct sim *sim)
     spool->generation = 0;
     spool->work = SPOOL_IDLE;
     spool->reading = spool->restored = spool->consent = spool->away = false;
-    spool->answered = 0;
+    spool->answered = spool->outdated = 0;
+    spool->store_failed = false;
   }
   if (!spools->wanted)
     return;
@@ -201,7 +202,7 @@ write_out (struct sim *sim, struct node *node)
   uint64_t time = rng_between (rng, 20, sim->spools.delay);
   unsigned ill =
       sim->schedule.stage == HEAL_NO ? (unsigned)rng_below (rng, 1000) : 1000;
-  bool fails = ill < sim->spools.failing;
+  bool fails = ill < sim->spools.failing || node->disk_dead_until > sim->now;
 
   cut (sim, node);
   spool->work = SPOOL_WRITES;
@@ -215,6 +216,8 @@ write_out (struct sim *sim, struct node *node)
     TRACE (sim, "fault: the spool of %s hangs", node->name);
     sim_count (sim, T_SPOOLS_HANG);
     spool->work = SPOOL_HANGS;
+    if (sim->seed % 3 == 0) /* the state file is on that disk */
+      node->disk_stuck_until = sim->now + 2 * sim->deadline;
     return;
   }
   sim_at (sim, sim->now + time, K_SPOOL, node, fails ? FAILED : WRITTEN,
@@ -239,6 +242,22 @@ written (struct sim *sim, struct node *node, bool ok)
   node_step (sim, node, &event);
 }
 
+/* The disk with the spool and the state file dies for long.  In half of the
+ * cases the connection breaks too, so that the next moment is closed (S16).
+ */
+static void
+disk_dies (struct sim *sim, struct node *node)
+{
+  struct rng *rng = &sim->spools.rng;
+  uint64_t time = rng_between (rng, 2, 8) * sim->deadline;
+
+  TRACE (sim, "fault: the only disk of %s dies", node->name);
+  node->disk_dead_until = sim->now + time;
+  sim->schedule.quiet_until = sim->now + time - sim->deadline;
+  if (rng_percent (rng, 50))
+    network_down (sim, 3, sim->now + sim->deadline);
+}
+
 /* Now and then a spool fails while nothing is written to it, or an operator
  * moves the role as soon as the peer is UpToDate.
  */
@@ -254,6 +273,9 @@ spool_turn (struct sim *sim)
   if (sim->spools.failing != 0 && rng_percent (rng, 3))
     sim_at (sim, sim->now, K_SPOOL, node, IDLE_FAILURE,
             sim->spools.of[node->index].generation);
+  if (sim->seed % 3 == 0 && node->alive &&
+      node_status (sim, node)->copies == 2 && rng_percent (rng, 30))
+    disk_dies (sim, node);
   if (node_primary (sim, node) && node->status.peer_spool == TL_SPOOL_FILLING &&
       rng_percent (rng, 30))
     operators_send (sim, node, TL_CMD_SWITCHOVER, TL_DISCONNECT, 0);

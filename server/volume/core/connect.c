@@ -113,7 +113,8 @@ void
 conn_up (struct tl_core *c, uint32_t id, bool dialled,
          const struct tl_proof *proof)
 {
-  bool busy = c->stopped || c->agree.stage != STAGE_IDLE;
+  bool busy =
+      c->stopped || c->agree.stage != STAGE_IDLE || unrecorded_is_away (c);
 
   /* K1: the pin has changed since the shell asked for it. */
   if (!tl_pin_admits (&c->record.pin, proof)) {

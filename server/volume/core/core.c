@@ -121,6 +121,7 @@ wake (const struct tl_core *c)
   at = earlier (at, hold_wake (c));
   at = earlier (at, source_wake (c));
   at = earlier (at, spool_wake (c));
+  at = earlier (at, unrecorded_wake (c));
   at = earlier (at, migrate_wake (c));
   if (c->agree.stage == STAGE_IDLE)
     at = earlier (at, c->promote_at);
@@ -244,6 +245,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   spool_pump (c);
   agree_spooled (c);
   spool_report (c);
+  unrecorded_pump (c);
   hold_pump (c);
   if (c->recheck)
     requests_recheck (c);

@@ -175,6 +175,7 @@ struct tl_core {
                        * before the stored one; 0: not known */
   char trouble[256];
   bool trouble_at_arbiter;
+  bool store_failed;   /* the last write of the state file */
   uint64_t last_frame; /* position of the last frame sent or applied, which a
                         * hello does not raise; 0: not known */
 
@@ -401,6 +402,9 @@ struct tl_core {
     bool failed;       /* and is tried again at `retry_at` */
     bool left_out;     /* ... which the record does not say yet */
     uint64_t retry_at;
+    uint64_t record_by;  /* S15: the record is late from then on; 0: none due */
+    bool unrecorded;     /* ... and the state file is the cause */
+    uint64_t away_until; /* S16: no connection is made before */
     enum tl_spool_state reported; /* to the peer, in this session */
     bool warned; /* the log says that the data is in RAM only */
     char trouble[256];

@@ -135,6 +135,14 @@ out_of_sync (const struct tl_core *c)
 static void
 suspended (const struct tl_core *c, struct tl_status *s)
 {
+  if (c->role == TL_PRIMARY && unrecorded_blocks (c)) {
+    s->suspended = true;
+    snprintf (s->suspended_reason, sizeof s->suspended_reason,
+              "neither the spool nor the state file of node %s can be written: "
+              "see \"The state file fails\" in twinlog-recovery(7)",
+              c->node);
+    return;
+  }
   if (c->role == TL_PRIMARY && spool_refuses (c)) {
     s->suspended = true;
     snprintf (s->suspended_reason, sizeof s->suspended_reason,

@@ -1,5 +1,5 @@
-/* What a spool holds, and who waits for it: rules S1, S2, S5 and S6, and the
- * lag.
+/* What a spool holds, and who waits for it: rules S1, S2, S5, S6, S15 and S16,
+ * and the lag.
  */
 #include "spools.h"
 
@@ -211,7 +211,7 @@ leave_out (unsigned i, bool hangs, bool alone)
   *(hangs ? &c.hold_spools : &c.fail_spools) = 1u << i;
   c.hold_stores = 1u << i;
   cluster_write (&c, 0, &r, 0, TL_BLOCK, 'x');
-  cluster_pass (&c, DEADLINE / 2 + DEADLINE / 10);
+  cluster_pass (&c, (hangs ? DEADLINE / 3 : 0) + DEADLINE / 4);
   ck_assert (!r.done);
   c.hold_stores = 0;
   cluster_run (&c);
@@ -324,7 +324,82 @@ START_TEST (promotion_that_was_not_agreed)
 }
 END_TEST
 
-UNIT_MAIN ("spool", behind_by_the_lag, disk_has_most_of_the_lag,
+/* The disk with the spool and the state file of node I fails, or HANGS. */
+static void
+disk_dies (unsigned i, bool hangs)
+{
+  *(hangs ? &c.hold_spools : &c.fail_spools) = 1u << i;
+  *(hangs ? &c.hold_stores : &c.fail_stores) = 1u << i;
+}
+
+/* S15.  After a crash of both, the outdated checkpoint is not served. */
+START_TEST (dead_disk_blocks_no_write)
+{
+  for (unsigned k = 0; k < 4; k++) {
+    unsigned i = k % 2;
+
+    spooling_pair (TL_POLICY_ERROR, DEADLINE / 4);
+    ck_assert (writes (0, 'x'));
+    disk_dies (i, k / 2);
+    cluster_pass (&c, DEADLINE / 3);
+    ck_assert (!writes (0, 'y'));
+    cluster_pass (&c, 3 * DEADLINE / 4);
+    ck_assert (r.done && r.core.error == 0);
+    ck_assert_ptr_nonnull (strstr (c.nodes[i].log, "does not record"));
+    if (k < 2) { /* a new connection needs no record */
+      cluster_cut (&c, false);
+      cluster_pass (&c, 11 * DEADLINE);
+      cluster_cut (&c, true);
+      cluster_pass (&c, 2 * DEADLINE);
+    }
+    ck_assert (writes (0, 'z'));
+    cluster_pass (&c, DEADLINE / 2);
+    crash_both ();
+    c.hold_spools = c.fail_spools = c.hold_stores = c.fail_stores = 0;
+    start_both ();
+    cluster_pass (&c, 4 * DEADLINE);
+    refuses (i, TL_RESTORED, "newer checkpoint");
+    ck_assert_int_eq (cluster_command (&c, !i, TL_CMD_PROMOTE, TL_RESTORED),
+                      TL_DONE);
+    goes_on_with (!i, 'z');
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+/* S16.  A clean checkpoint may be durable, so no write may follow it. */
+START_TEST (blocked_primary_gives_way)
+{
+  for (unsigned k = 0; k < 2; k++) {
+    cluster_init (&c, TL_POLICY_ARBITER);
+    c.extra.spool = c.extra.auto_promote = c.extra.takeover = true;
+    c.extra.spool_lag = DEADLINE / 4;
+    cluster_create (&c);
+    ck_assert (writes (0, 'x'));
+    disk_dies (0, false);
+    cluster_cut (&c, true);
+    cluster_pass (&c, DEADLINE);
+    ck_assert (!writes (0, 'y'));
+    ck_assert_uint_eq (status_of (0)->copies, 2);
+    assert_says (s.suspended_reason, "neither the spool nor the state file");
+    c.arbiter_up = k == 0;
+    cluster_pass (&c, 8 * DEADLINE);
+    ck_assert_int_eq (status_of (k == 0)->role, TL_PRIMARY);
+    if (k == 0) {
+      ck_assert (!r.done || r.core.error != 0);
+      ck_assert_int_ge (c.nodes[1].bytes[0], 'x');
+    } else { /* the peer could not take over */
+      c.fail_spools = c.fail_stores = 0;
+      cluster_pass (&c, 4 * DEADLINE);
+      ck_assert (r.done && r.core.error == 0);
+    }
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("spool", dead_disk_blocks_no_write, blocked_primary_gives_way,
+           behind_by_the_lag, disk_has_most_of_the_lag,
            gives_way_while_nothing_waits, no_lag, only_a_member_closes_a_moment,
            closed_moment_is_taken_back, alone_everything_waits, degrade_waits,
            spool_that_fails_costs_no_write, spool_that_hangs_costs_no_write,
