@@ -8,7 +8,6 @@
 #include "machine/inspect/inspect.h"
 #include "machine/node_status.h"
 #include "probes/probes.h"
-#include "report/report_json.h"
 #include "state/state.h"
 
 static struct tl_parameters parameters; /* the file as it is, if FILE_USABLE */
@@ -173,31 +172,29 @@ machine_running_nodes (struct node_status *status, struct others *others)
     status->facts.presence = TL_NODE_SILENT;
 }
 
-/* The node would refuse a report that is too long, so the history waits. */
-static json_t *
-encode (struct tl_agent_report *report)
-{
-  json_t *json = agent_report_encode (report);
-
-  if (!report->has_moving || !tl_machine_check (json))
-    return json;
-  json_decref (json);
-  json_decref (report->events);
-  report->events = NULL;
-  report->has_moving = false;
-  return agent_report_encode (report);
-}
-
 void
 machine_report (struct tl_agent_report *report)
 {
+  static char last[1024];
+  char trouble[sizeof last], refusal[sizeof last];
   json_auto_t *json = NULL;
+  int status;
 
   prober_report (&prober, &report->probes);
   historian_report (report);
-  json = encode (report);
-  dialog_report (&dialog, here.options.control, here.options.volume, json);
+  json = agent_report_fit (report, trouble);
   json_decref (report->events);
+  status = dialog_report (&dialog, here.options.control, here.options.volume,
+                          json, refusal);
+  /* The next look finds a node that does not answer. */
+  if (status == TL_UNREACHABLE || status == TL_TIMED_OUT)
+    return;
+  if (status != TL_DONE)
+    snprintf (trouble, sizeof trouble,
+              "the node has not taken the report: %.900s", refusal);
+  if (trouble[0] && strcmp (trouble, last) != 0)
+    tl_log (TL_WARNING, "%s", trouble);
+  strcpy (last, trouble);
 }
 
 void

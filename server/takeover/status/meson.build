@@ -7,6 +7,7 @@ status_lib = static_library('twinlog-status',
   'report.c',
   'report_decode.c',
   'report_encode.c',
+  'report_fit.c',
   'report_keys.c',
   'write_through.c',
   dependencies: status_needs)

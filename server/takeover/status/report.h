@@ -10,9 +10,13 @@
 
 #include <jansson.h>
 
-/* ---- report_encode.c and report_decode.c ---- */
+/* ---- report_encode.c, report_fit.c and report_decode.c ---- */
 
 json_t *agent_report_encode (const struct tl_agent_report *report);
+
+/* The same, shortened for the node.  TROUBLE says how, or is empty. */
+json_t *agent_report_fit (const struct tl_agent_report *report,
+                          char trouble[1024]);
 
 /* REPORT points into JSON, which may be NULL or malformed. */
 void agent_report_decode (const json_t *json, struct tl_agent_report *report);

@@ -160,13 +160,12 @@ dialog_status (struct dialog *d, const char *control, const char *volume,
 
 int
 dialog_report (struct dialog *d, const char *control, const char *volume,
-               json_t *report)
+               json_t *report, char error[1024])
 {
-  char error[1024];
   struct call call = {.report = report,
                       .until = clock_milliseconds () + CONTROL_ASK_TIMEOUT,
                       .error = error,
-                      .error_size = sizeof error};
+                      .error_size = 1024};
 
   return call_node (d, control, volume, &call);
 }

@@ -26,7 +26,7 @@ int dialog_status (struct dialog *dialog, const char *control,
  * status.
  */
 int dialog_report (struct dialog *dialog, const char *control,
-                   const char *volume, json_t *report);
+                   const char *volume, json_t *report, char error[1024]);
 
 /* A fork that lives long calls this before it closes or reuses descriptors, so
  * that the node sees the connection end.

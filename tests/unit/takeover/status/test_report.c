@@ -1,6 +1,7 @@
 /* A machine's report: its JSON in each release, and the facts in it. */
 #include "unit.h"
 
+#include "report/report_json.h"
 #include "status/report.h"
 #include "status/report_keys.h"
 
@@ -205,5 +206,49 @@ START_TEST (types_fit_their_fields)
 }
 END_TEST
 
-UNIT_MAIN ("report", view_and_age, words_of_another_release, absent_is_unknown,
-           too_many_imports, keys_are_kept, types_fit_their_fields)
+static void
+fit (const struct tl_agent_report *whole, const char *says)
+{
+  char trouble[1024];
+  static json_t *json;
+
+  json_decref (json);
+  json = agent_report_fit (whole, trouble);
+  ck_assert_ptr_null (tl_machine_check (json));
+  assert_says (trouble, says);
+  agent_report_decode (json, &report);
+}
+
+/* No finding is lost, and a requirement is never cut. */
+START_TEST (too_long)
+{
+  static struct tl_agent_report whole;
+  static char odd[3001];
+
+  memset (odd, 1, 399);
+  for (enum tl_finding f = TL_FINDING_BAD_FILE; f < TL_FINDINGS; f++) {
+    whole.found.set.has[f] = true;
+    whole.found.details[f] = odd;
+  }
+  whole.requirements.piece = json_pack ("[[s, s]]", "export", odd);
+  fit (&whole, "shortened");
+  ck_assert_mem_eq (&report.found.set, &whole.found.set,
+                    sizeof whole.found.set);
+  ck_assert_str_eq (json_string_value (json_array_get (
+                        json_array_get (report.requirements.piece, 0), 1)),
+                    odd);
+  json_decref (whole.requirements.piece);
+
+  memset (odd, 1, 3000);
+  whole.found = (struct tl_found){0};
+  whole.requirements.piece = json_pack ("[[s, s]]", "export", odd);
+  fit (&whole, "no room");
+  ck_assert_ptr_null (report.requirements.piece);
+  assert_says (report.found.details[TL_FINDING_NOT_INSPECTED], "export");
+  json_decref (whole.requirements.piece);
+}
+END_TEST
+
+UNIT_MAIN ("report", too_long, view_and_age, words_of_another_release,
+           absent_is_unknown, too_many_imports, keys_are_kept,
+           types_fit_their_fields)

@@ -176,8 +176,9 @@ report (const char *text)
 {
   json_t *value = parse (text);
 
-  ck_assert_int_eq (dialog_report (&dialog, address.sun_path, "v", value),
-                    TL_DONE);
+  ck_assert_int_eq (
+      dialog_report (&dialog, address.sun_path, "v", value, (char[1024]){}),
+      TL_DONE);
   json_decref (value);
 }
 
