@@ -2,12 +2,15 @@
 lib/agents.py.  Several sites wait side by side.
 """
 
+import subprocess
+
 from lib import pair
 from lib.agents import KSTAT, Site
 from lib.pair import check
 
 WAIT = 120  # seconds
 CARRIER = 'sys/class/net/eth0/carrier'
+STOPPING = '#!/bin/sh\n[ $1 != is-system-running ] || echo stopping\n'
 
 
 def suspend(machine):
@@ -61,6 +64,21 @@ def test_lost():
         check(not site.a.was_reset() and not site.b.was_reset(), 'a reset')
     check(both_links.a.has(), 'the pool has moved to a machine without a link')
     check(mistyped.a.has(), 'a move for a link that never was up')
+
+    twice.a.program('twinlog', 'maintenance', 'slog0', '1h')
+    twice.a.run('pools leave', expect=pair.FAILED)
+    check(not twice.a.was_reset(), 'a reset at a stop of the unit')
+    for machine in (alone.a, twice.a):
+        machine.write('bin/systemctl', STOPPING)
+    pair.contains(alone.a.run('pools leave', expect=pair.FAILED),
+                  ['the shutdown may hang'], 'the stop with the only copy')
+    check(not alone.a.was_reset(), 'a shutdown has reset the only copy')
+    leave = subprocess.Popen(twice.a.words('pools leave'),
+                             env=twice.a.environment())
+    pair.wait_for(twice.a.was_reset, 'the reset at a shutdown', 20)
+    check(leave.poll() is None, 'systemd would have ended the agent')
+    leave.kill()
+    leave.wait()
 
 
 def test_no_evidence():

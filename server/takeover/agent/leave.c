@@ -104,6 +104,38 @@ await_last_report (struct agent *a)
   }
 }
 
+static bool
+has_suspended_pool (struct agent *a)
+{
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    pool_look (a, p, false);
+    if (a->pool_facts[p].suspended)
+      return true;
+  }
+  return false;
+}
+
+/* T4.  A shutdown hangs on a suspended pool, and the agent ends with this
+ * command.  A node whose peer cannot follow needs the time to save its copy.
+ */
+static int
+await_reset (struct agent *a)
+{
+  int64_t end = machine_now () + 2 * TL_LOST_FOR;
+
+  if (a->facts.fence == TL_FENCE_OFF || a->options.dry_run ||
+      !has_suspended_pool (a) || !machine_is_stopping ())
+    return TL_FAILED;
+  machine_unlock (a->lock); /* the agent inspects nothing beside an attempt */
+  while (own_agent_runs (a) && tl_takeover_peer_has_agent (&a->facts) &&
+         a->facts.node.peer_disk == TL_DISK_UPTODATE && machine_now () < end) {
+    machine_await_node ();
+    node_look (a);
+  }
+  return stop (TL_FAILED, "the shutdown may hang on the suspended pool: reset "
+                          "this machine once its nodes have stopped");
+}
+
 int
 goal_leave (struct agent *a)
 {
@@ -120,7 +152,7 @@ goal_leave (struct agent *a)
   served = report_of_own_agent (a)->served == TL_YES;
   resize_prepare (a);
   if (goal_give (a, TL_GOAL_LEAVE) != TL_DONE)
-    return TL_FAILED;
+    return await_reset (a);
   if (!a->facts.progress.given) {
     /* An agent that was still starting has taken it for the last stop's. */
     services_note (a, RECORD_LEAVING, true);

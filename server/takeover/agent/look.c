@@ -160,12 +160,15 @@ look_at_disks (struct watcher *w)
 static void
 look_for_loss (struct watcher *w)
 {
-  bool lost = tl_takeover_lost (&w->a->facts) != TL_NO;
+  struct tl_takeover *t = &w->a->facts;
+  bool lost = tl_takeover_lost (t) != TL_NO;
 
-  if (lost && !w->lost_since && w->a->facts.fence != TL_FENCE_OFF)
+  if (lost && !w->lost_since && t->fence != TL_FENCE_OFF)
     machine_count_inspections (true);
   track (w, &w->lost_since, lost);
-  w->a->facts.derived.lost_for = lost ? w->now - w->lost_since : 0;
+  t->derived.lost_for = lost ? w->now - w->lost_since : 0;
+  t->host.shuts_down =
+      lost && t->host.leaving && (t->host.shuts_down || machine_is_stopping ());
 }
 
 void

@@ -108,7 +108,7 @@ check_reset (const struct tl_takeover *t, enum tl_reason why)
   ASSERT (!takeover_has_only_copy (t));
   /* U5.  A fault that survives the reset must not make it a loop. */
   if (t->task.goal == TL_GOAL_WATCH && !tl_takeover_reset_is_forced (why))
-    ASSERT (t->derived.since_reset >= TL_RESET_EVERY);
+    ASSERT (t->derived.since_reset >= TL_RESET_EVERY || t->host.shuts_down);
   return NULL;
 }
 

@@ -75,7 +75,7 @@ by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
   bool announces = t->task.goal == TL_GOAL_WATCH;
   bool heeded = t->peer.report.has_step;
 
-  if (any_is_maintained (t))
+  if (any_is_maintained (t) && !t->host.shuts_down)
     return decide (TL_STEP_WAIT, TL_BECAUSE_MAINTENANCE);
   if (signs.stranded)
     return decide (TL_STEP_WAIT, TL_BECAUSE_OTHER_NOT_READY);
@@ -177,7 +177,8 @@ takeover_reset (const struct tl_takeover *t, enum tl_reason why)
   if (!forced && t->task.goal == TL_GOAL_WATCH && t->host.stopped &&
       !t->host.leaving)
     return decide (TL_STEP_WAIT, TL_BECAUSE_STOPPED);
-  if (!forced && t->task.goal == TL_GOAL_WATCH &&
+  /* A reset in place of a shutdown is no loop, and disturbs no maintenance. */
+  if (!forced && t->task.goal == TL_GOAL_WATCH && !t->host.shuts_down &&
       t->derived.since_reset < TL_RESET_EVERY)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
   for (unsigned i = 0; i < t->n_others; i++)

@@ -158,6 +158,7 @@ struct tl_host_facts {
   bool exporting;    /* ... and has outlived its command */
   bool disturbed;    /* another attempt has acted since the last worker began */
   bool leaving;      /* the agent or the machine is being stopped */
+  bool shuts_down;   /* ... the machine; known only while the disks are lost */
   bool services_run; /* by their keepers, even without a pool */
   unsigned silence;  /* the probes' unanswered rounds, from their verdict on */
 };

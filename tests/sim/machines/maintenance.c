@@ -147,7 +147,9 @@ maintenance_check (struct sim *sim, const struct process *process,
       next.step == TL_STEP_MOVE
           ? next.reason != TL_BECAUSE_CANNOT_SERVE || !t->node.handed_over
           : next.step == TL_STEP_RESET && !peer_serves (&t->node) &&
-                !tl_takeover_reset_is_forced (next.reason);
+                !tl_takeover_reset_is_forced (next.reason) &&
+                !(next.reason == TL_BECAUSE_DISKS_LOST &&
+                  process->machine->stopping);
 
   if (suspended && order->knows[process->machine->index] &&
       sim->now < order->ends_at)

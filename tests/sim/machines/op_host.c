@@ -125,6 +125,7 @@ machine_reset (void)
                                                  : T_RESETS_HUNG);
   sim->machines.resets++;
   if (limited && process->kind == P_WATCHER && machine->reset_at != NEVER &&
+      !(why == TL_BECAUSE_DISKS_LOST && machine->stopping) &&
       sim->now + sim->machines.hours < machine->reset_at + HOUR)
     sim_violate (sim, "T4: %s resets twice within an hour", machine->name);
   if (limited && recorded)

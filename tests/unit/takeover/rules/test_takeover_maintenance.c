@@ -101,6 +101,12 @@ START_TEST (resets_wait_for_the_grace)
     ck_assert_int_le (tl_takeover_next (&t).step, TL_STEP_WAIT);
   }
   begin_maintenance ();
+  afflict (DISKS);
+  t.host.leaving = true;
+  because (WAIT, MAINTENANCE);
+  t.host.shuts_down = true;
+  because (RESET, DISKS_LOST);
+  begin_maintenance ();
   afflict (NFS);
   t.derived.hang.nfs_idle_for = 0;
   because (WAIT, MAINTENANCE); /* and no promise of a move */

@@ -91,6 +91,11 @@ START_TEST (lost_disks_reset)
   because (RESET, DISKS_LOST);
   t.derived.since_reset = TL_RESET_EVERY - 1;
   because (WAIT, RESET_RECENTLY);
+  t.host.leaving = true;
+  because (WAIT, RESET_RECENTLY);
+  t.host.shuts_down = true;
+  because (RESET, DISKS_LOST);
+  t.host.leaving = t.host.shuts_down = false;
   t.derived.since_reset = TL_RESET_EVERY;
   t.fence = TL_FENCE_COMMAND;
   next_is (RESET);
