@@ -175,6 +175,10 @@ def test_state_file_is_away():
     shutil.move(a.state, a.path('away'))
     os.unlink(b.state)
     both.start()
+    a.wait(may_promote_advice='state-file', connection_state='Connected')
+    for node, status in ((a, pair.REFUSED), (b, pair.FAILED)):
+        contains(node.twinlog('create', expect=status).stderr,
+                 ['its saved copy holds data', 'remove that copy'], 'create')
     a.terminate()
     check(os.path.exists(a.state), 'no pin is stored')
     a.start().terminate()

@@ -17,6 +17,7 @@ STATUS = {
     'peer-spool-state': str,
     'suspended': bool, 'suspended-reason': (str, type(None)),
     'may-promote': bool, 'may-promote-reason': (str, type(None)),
+    'may-promote-advice': str,
     'may-promote-restored': bool, 'may-promote-fenced': bool,
     'may-promote-unknown': bool,
     'out-of-sync': int, 'percent-in-sync': (int, float),

@@ -18,7 +18,7 @@ says (struct sim *sim, struct node *node, const char *words)
 static bool
 sends_away (struct sim *sim, struct node *node)
 {
-  return says (sim, node, "it there") || says (sim, node, "--force there");
+  return node_status (sim, node)->advice == TL_ADVICE_PEER;
 }
 
 /* ---- Is it true? ---- */

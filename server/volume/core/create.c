@@ -54,18 +54,12 @@ create_blocked (struct tl_core *c)
                  c->volume, c->record.view.number);
   if (c->spool.reading)
     return text (c, "node %s is still reading its spool: try again", c->node);
-  if (c->spool.found.id != 0)
-    return text (c,
-                 "the spool of node %s holds data of a volume whose state file "
-                 "is missing: stop it and put that file back, never a backup; "
-                 "or remove the spool, which discards the data",
-                 c->node);
-  if (c->kept->data != TL_EMPTY)
-    return text (c,
-                 "the RAM of node %s holds data of a volume whose state file "
-                 "is missing: stop it and put that file back, never a backup; "
-                 "or remove the files of store=, which discards the data",
-                 c->node);
+  if (own_spare (c) == TL_SPARE_UNUSABLE) {
+    char why[256];
+
+    advise_copy (c, why, sizeof why);
+    return text (c, "on %s, %s", c->node, why);
+  }
   return NULL;
 }
 

@@ -26,6 +26,7 @@ tl_core_facts (const struct tl_core *c, uint64_t now,
       .may_promote_fenced = s.may_promote_fenced,
       .may_promote_restored = s.may_promote_restored,
       .may_promote_unknown = s.may_promote_unknown,
+      .advice = s.advice,
       .restored_confirmed = s.restored_counts && s.restored_confirmed,
       .restored_lossless = s.restored_lossless,
       .spool_in_sync = s.spool == TL_SPOOL_FOLLOWS && !s.spool_ram_only &&

@@ -4,33 +4,31 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* May this node be promoted?  A status code, and in WHY the reason. */
-int
-promote_check (const struct tl_core *c, unsigned flags, char *why,
-               size_t why_size)
+/* May this node be promoted?  If not, WHY is the reason. */
+enum tl_advice
+promote_advice (const struct tl_core *c, unsigned flags, char *why,
+                size_t why_size)
 {
   bool force = flags & TL_FORCE;
   bool session = c->phase != PHASE_NONE;
 
   if (c->role == TL_PRIMARY) {
     snprintf (why, why_size, "it is Primary already");
-    return TL_DONE;
+    return TL_ADVICE_NONE;
   }
-  if (c->record.view.number == 0) {
-    advise_create (c, why, why_size);
-    return TL_REFUSED;
-  }
+  if (c->record.view.number == 0)
+    return advise_create (c, why, why_size);
   if (c->agree.stage != STAGE_IDLE) {
     snprintf (why, why_size, "a view is being agreed%s%.200s",
               c->trouble[0] != '\0' ? ": " : "", c->trouble);
-    return TL_FAILED;
+    return TL_ADVICE_WAIT;
   }
   if (session && c->peer.role == TL_PRIMARY) {
     snprintf (why, why_size, "node %s is Primary and %s: use %s there",
               c->peer.node,
               flags & (TL_FENCED | TL_FORCE) ? "is still running" : "connected",
               advise_move (c).text);
-    return TL_REFUSED;
+    return TL_ADVICE_PEER;
   }
   if (session && !is_member (c) && c->peer.member &&
       c->peer.view.number >= c->record.view.number &&
@@ -38,27 +36,38 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
     snprintf (why, why_size,
               "node %s is connected and has the data: promote it there",
               c->peer.node);
-    return TL_REFUSED;
+    return TL_ADVICE_PEER;
   }
   if (c->spool.reading || c->spool.unsettled) {
     snprintf (why, why_size, "its spool is being read back");
-    return TL_FAILED;
+    return TL_ADVICE_WAIT;
   }
   if (force) {
     why[0] = '\0';
-    return TL_DONE;
+    return TL_ADVICE_NONE;
   }
   if (!is_member (c))
     return succession_check (c, flags, why, why_size);
   why[0] = '\0';
   if (c->config.arbiter || is_only_member (c))
-    return TL_DONE;
+    return TL_ADVICE_NONE;
   if (peer_confirms (c))
-    return TL_DONE;
+    return TL_ADVICE_NONE;
   if (c->connected_view == c->record.view.id && (flags & TL_FENCED))
+    return TL_ADVICE_NONE;
+  return advise_word (c, why, why_size);
+}
+
+/* The same as a status code. */
+int
+promote_check (const struct tl_core *c, unsigned flags, char *why,
+               size_t why_size)
+{
+  enum tl_advice advice = promote_advice (c, flags, why, why_size);
+
+  if (advice == TL_ADVICE_NONE)
     return TL_DONE;
-  advise_word (c, why, why_size);
-  return TL_REFUSED;
+  return advice == TL_ADVICE_WAIT ? TL_FAILED : TL_REFUSED;
 }
 
 static enum tl_loss

@@ -71,6 +71,8 @@ saved_next_id (struct tl_core *c, bool member)
 void
 saved_pump (struct tl_core *c)
 {
+  /* A member removes the file. */
+  c->config.saved_unread &= c->kept->data != TL_COMPLETE;
   if (!c->config.saved || c->kept->data == TL_EMPTY)
     return;
   c->config.saved = false;

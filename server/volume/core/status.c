@@ -60,6 +60,20 @@ tl_loss_name (enum tl_loss loss)
   return names[loss];
 }
 
+const char *
+tl_advice_name (enum tl_advice advice)
+{
+  static const char *const names[TL_ADVICES] = {
+      [TL_ADVICE_NONE] = "",           [TL_ADVICE_WAIT] = "wait",
+      [TL_ADVICE_SILENCE] = "silence", [TL_ADVICE_PEER] = "peer",
+      [TL_ADVICE_CREATE] = "create",   [TL_ADVICE_STATE_FILE] = "state-file",
+      [TL_ADVICE_SPOOL] = "spool",     [TL_ADVICE_RESTORED] = "restored",
+      [TL_ADVICE_FORCE] = "force",     [TL_ADVICE_DISCARD] = "discard",
+  };
+
+  return names[advice];
+}
+
 static enum tl_disk
 disk (const struct tl_core *c)
 {

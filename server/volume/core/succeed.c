@@ -224,8 +224,8 @@ accepts_loss (const struct tl_core *c, unsigned flags)
   return (flags & TL_ACCEPT_LOSS) && !is_member (c) && !restored_counts (c);
 }
 
-/* As promote_check, for a node that is no member. */
-int
+/* As promote_advice, for a node that is no member. */
+enum tl_advice
 succession_check (const struct tl_core *c, unsigned flags, char *why,
                   size_t why_size)
 {
@@ -237,7 +237,7 @@ succession_check (const struct tl_core *c, unsigned flags, char *why,
   if (marked && c->config.arbiter) {
     if ((tl_view_marked (&c->record.view) &&
          (is_vacant (c) || (flags & TL_FENCED))) ||
-        restored_check (c, 0, why, why_size) == TL_DONE)
+        restored_check (c, 0, why, why_size) == TL_ADVICE_NONE)
       objection = NULL;
     else
       objection = "no copy is needed, but the peer may still serve: wait until "
@@ -248,7 +248,9 @@ succession_check (const struct tl_core *c, unsigned flags, char *why,
     return restored_check (c, flags, why, why_size);
   }
   snprintf (why, why_size, "%s", objection != NULL ? objection : "");
-  return objection != NULL ? TL_REFUSED : TL_DONE;
+  if (objection == NULL)
+    return TL_ADVICE_NONE;
+  return marked ? TL_ADVICE_SILENCE : TL_ADVICE_PEER;
 }
 
 bool

@@ -108,6 +108,7 @@ open_core (struct tl_node *node, const struct tl_record *record, char *error,
   if (tl_saved_open (node, record, core_config.kept, error, error_size) == -1)
     return -1;
   core_config.saved = node->saved.read;
+  core_config.saved_unread = node->saved.unread;
   while (!core_config.incarnation)
     tl_random_bytes (&core_config.incarnation, sizeof core_config.incarnation);
   core_config.allocated = tl_store_allocated (node->store);

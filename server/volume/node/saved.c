@@ -82,8 +82,8 @@ tl_saved_open (struct tl_node *node, const struct tl_record *record,
   if (lstat (saved->path, &file) == -1)
     return 0;
   /* A missing state file may be put back, also over one with only a pin. */
-  saved->lingers =
-      !record || tl_record_blank (record) || open_copy (node, record, kept);
+  saved->unread = !record || tl_record_blank (record);
+  saved->lingers = saved->unread || open_copy (node, record, kept);
   if (saved->lingers)
     return 0;
   log_line (node, TL_INFO,

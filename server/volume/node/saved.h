@@ -17,7 +17,8 @@ struct tl_spool;
 struct tl_saved_copy {
   /* Fixed once tl_node_open has returned. */
   char path[PATH_MAX];
-  bool read; /* at this start, in place of the spool */
+  bool read;   /* at this start, in place of the spool */
+  bool unread; /* it exists, but the state file has no view */
 
   /* The spool's thread's, while that runs. */
   struct tl_spool *spool; /* open until it is read; NULL: it is unusable */

@@ -295,9 +295,11 @@ START_TEST (create_waits_for_the_spool)
     c.hold_reads = 0;
     cluster_pass (&c, DEADLINE);
     assert_says (advice (!reader), "see twinlog status there");
+    ck_assert_str_eq (tl_advice_name (s.advice), "peer");
     ck_assert_int_gt (cluster_command (&c, 0, TL_CMD_CREATE, 0), TL_DONE);
     assert_says (cluster_reply (&c, 0), "holds data");
     assert_says (advice (reader), "its spool holds data");
+    ck_assert_int_eq (s.advice, TL_ADVICE_STATE_FILE);
     ck_assert_uint_eq (s.view.number, 0);
     ck_assert_int_eq (c.nodes[reader].spool.bytes[0], 'x');
     cluster_free (&c);
