@@ -136,8 +136,10 @@ class Site(agents.Site):
         other = self.other(machine)
         other.event('started')
         text = uuid.uuid4().hex
+        pid = historian(other)
+        os.kill(pid, signal.SIGSTOP)  # or the copy of a later event hides this
         other.log_event(text)
-        os.kill(historian(other), signal.SIGKILL)  # the next reads the journal
+        os.kill(pid, signal.SIGKILL)  # the next reads the journal
         pair.wait_for(lambda: text in str(machine.history()), 'the copy', WAIT,
                       0.5)
 
