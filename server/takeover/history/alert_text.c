@@ -28,7 +28,7 @@ static const struct wording {
     {"not-served", "the service was interrupted", NULL, false},
     {"node-down", "the node does not answer", NULL, false},
     {"crash", "the machine restarted unexpectedly",
-     "check this machine's power supply and watchdog, and read: journalctl -k "
+     "check this machine's power supply and watchdog, and run: journalctl -k "
      "-b -1",
      false},
     {"degraded", "the pair runs on one machine", NULL, true},
@@ -129,6 +129,7 @@ static const char *
 loss_text (const struct alert *alert)
 {
   const json_t *node = alert->node;
+  struct volume_status volume = volume_status_of (node);
 
   if (any_says (alert, "loss", "possible"))
     return "Possibly: the log may lack its last writes.";
@@ -143,6 +144,14 @@ loss_text (const struct alert *alert)
            "names such settings.";
   if (wording_of (alert)->harmless)
     return "This event has lost no data.";
+  if (!text_in (node, "log-loss")[0] && volume.facts.drained)
+    return "No loss is on record, and in write-through every acknowledged "
+           "write is on the pool's disks.";
+  if (!text_in (node, "log-loss")[0] && volume.promotion.loss == TL_LOSS_NONE)
+    return "The log lost nothing when this machine became the primary.";
+  if (!text_in (node, "log-loss")[0] &&
+      volume.facts.mark.kind == TL_MARK_DRAINED)
+    return "Nothing, if the arbiter confirms that write-through was on.";
   if (status_says (node, "survival-reason", "no-copy"))
     return "Possibly: neither node has a current copy of the log in RAM.";
   return "Unknown to this machine. A machine that takes over says so in its "

@@ -145,6 +145,29 @@ START_TEST (text_stays_text)
 }
 END_TEST
 
+START_TEST (nothing_was_lost)
+{
+  static const char *const rows[][2] = {
+      {"'mark':{'drained':true}", "lost?\n  No loss is on record"},
+      {"'promotion':{'loss':'none'}", "lost?\n  The log lost nothing"},
+      {"'promotion':{'loss':'possible'}", "lost?\n  Unknown"},
+      {"'mark':{'drained':true},'log-loss':'x'", "lost?\n  Unknown"},
+  };
+  const struct tl_node_config config = {.volume = "slog0", .node = "b"};
+
+  event_add (a.own = json_array (), "crash", "x");
+  for (int i = 0; i < UNIT_COUNT (rows); i++) {
+    json_auto_t *node = merged (json_object (), rows[i][0]);
+    char body[4096];
+    FILE *out = fmemopen (body, sizeof body, "w");
+
+    alert_write_body (&(struct alert){&config, a.own, node}, out);
+    fclose (out);
+    ck_assert_msg (strstr (body, rows[i][1]), "%s", body);
+  }
+}
+END_TEST
+
 START_TEST (utf8_is_kept)
 {
   static const char *const rows[][2] = {
@@ -190,4 +213,4 @@ START_TEST (findings_share_a_mail)
 END_TEST
 
 UNIT_MAIN ("sending", findings_share_a_mail, backlog, strange_peer, order,
-           storm, text_stays_text, utf8_is_kept)
+           storm, text_stays_text, nothing_was_lost, utf8_is_kept)
