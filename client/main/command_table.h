@@ -84,7 +84,7 @@ extern const struct command daily_commands[]; /* the first group */
   {OPTION_DRY_RUN, .help = "print the steps, and change nothing"},             \
       CONFIG_OPTION, SEARCH_OPTION,                                            \
       {OPTION_SHARE,                                                           \
-       .help = "shares the pools (default: " ZFS_SHARE "); \"\" for nothing"}, \
+       .help = "runs after ZFS has shared the mounted datasets"},              \
       {OPTION_TIMEOUT, .least = 1, .most = 999999,                             \
        .help = "how long a ZFS command may be idle (default: 30)"}
 #define REPEATABLE "  Completed steps are skipped, so you can run it again."

@@ -149,7 +149,7 @@ lines_print_command (const struct setup_job *job)
   if (job->hosts)
     setup_print_word (" \\\n    --hosts ", job->hosts);
   for (unsigned i = 0; peer[0] && i < job->lines.n; i++) {
-    setup_print_word (" \\\n    ", job->lines.at[i].key);
+    setup_print_word (i ? " " : " \\\n    ", job->lines.at[i].key);
     setup_print_word ("=", job->lines.at[i].value);
   }
   printf ("\n\n");

@@ -113,7 +113,7 @@ setup_conclude (const struct setup_job *job)
             "them reads:\n# run twinlog move %s on the serving machine, and "
             "then on the other.\n",
             job->volume);
-  check_takeover_show (verdict);
+  check_takeover_findings (verdict, false);
   json_decref (verdict);
   if (ready)
     return TL_DONE;
