@@ -234,7 +234,7 @@ line_of (const json_t *finding, bool named, char line[1024])
   return control_clean (named ? line : text, line, 1024);
 }
 
-/* Would the headline's status and action print the first finding again? */
+/* Would the headline's status print the first finding again? */
 static bool
 repeats_finding (const json_t *takeover)
 {
@@ -243,11 +243,8 @@ repeats_finding (const json_t *takeover)
   const json_t *first =
       json_array_get (json_object_get (takeover, "problems"), 0)
           ?: json_array_get (json_object_get (takeover, "warnings"), 0);
-  const char *action =
-      text_in (json_object_get (takeover, "headline"), "action-text");
 
-  return status[0] && strstr (text_in (first, "text"), status) &&
-         strstr (text_in (first, "text"), action);
+  return status[0] && strstr (text_in (first, "text"), status);
 }
 
 void
@@ -270,6 +267,9 @@ check_takeover_findings (const json_t *takeover, bool quiet)
     answer = "A crash now would be taken over";
   else if (status_says (takeover, "verdict", "unknown"))
     answer = "It is not known whether a crash now would be taken over";
+  else if (tl_finding_is (tl_finding_of_word (text_in (takeover, "reason")),
+                          TL_IS_PARTIAL))
+    answer = "A takeover now would change client access, so moves are refused";
   if (repeats_finding (takeover))
     printf ("%s%s\n", margin,
             text_in (json_object_get (takeover, "headline"), "text"));

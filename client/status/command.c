@@ -36,7 +36,7 @@ int
 command_status (const struct arguments *arguments)
 {
   const struct status_question question = command_status_question (arguments);
-  char error[1024];
+  char error[1024], ignored[NAMES_ERROR];
   json_t *node;
   int status;
 
@@ -48,6 +48,9 @@ command_status (const struct arguments *arguments)
   }
   status = command_ask_with (arguments, question.option, question.timeout,
                              &node, error, sizeof error);
+  if ((status == TL_UNREACHABLE || status == TL_TIMED_OUT) &&
+      !arguments->given[OPTION_JSON] && !arguments->given[OPTION_CONTROL])
+    show_silence (arguments->volume ?: names_only_volume (ignored), stdout);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   show_add_headline (node);

@@ -32,10 +32,11 @@ show (const struct arguments *arguments, const json_t *node, FILE *stream)
 {
   const char *error = string_in (node, "error");
 
-  if (error)
+  if (error) {
+    show_silence (command_word (node, "name"), stream);
     fprintf (stream, "%s does not answer: %s\n", command_word (node, "name"),
              error);
-  else
+  } else
     command_show (arguments, node, stream);
 }
 
@@ -52,8 +53,11 @@ list_status (const struct arguments *arguments, FILE *stream)
     status = volumes_ask (volumes, &question, nodes);
   else
     command_complain (status, "%s", error);
-  for (size_t i = 0; i < json_array_size (nodes); i++)
+  for (size_t i = 0; i < json_array_size (nodes); i++) {
     show_add_headline (json_array_get (nodes, i));
+    if (json)
+      show_add_silence (json_array_get (nodes, i));
+  }
   for (size_t i = 0; !json && i < json_array_size (nodes); i++) {
     fputs (i ? "\n" : "", stream);
     show (arguments, json_array_get (nodes, i), stream);

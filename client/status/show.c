@@ -308,8 +308,9 @@ show_node (const json_t *node, FILE *stream)
   fputc ('\n', stream);
 }
 
+/* Unless ALL is set, omit the lines that add nothing to the headline. */
 static void
-show_details (const json_t *node, FILE *stream)
+show_details (const json_t *node, bool all, FILE *stream)
 {
   bool primary = status_says (node, "role", "Primary");
   char one[512];
@@ -329,8 +330,11 @@ show_details (const json_t *node, FILE *stream)
   show_reasons (node, primary, stream);
   show_trouble (node, stream);
   show_services (node, "  ", stream);
-  show_next (node, stream);
-  show_takeover (node, stream);
+  if (all || !status_says (node, "next", "nothing"))
+    show_next (node, stream);
+  if (all || !(status_says (node, "takeover-verdict", "unknown") ||
+               status_says (node, "takeover-reason", "disconnected")))
+    show_takeover (node, stream);
   show_warnings (node, stream);
   show_versions (node, stream);
   fprintf (stream, "  last change %s ago",
@@ -344,13 +348,12 @@ show_details (const json_t *node, FILE *stream)
     fprintf (stream, "  last disconnect: %s\n", reason);
 }
 
-/* Scripts may read the first two lines by their position. */
 void
 show_status (const json_t *node, FILE *stream)
 {
+  show_headline (node, "", stream);
   show_node (node, stream);
-  show_headline (node, "  ", stream);
-  show_details (node, stream);
+  show_details (node, true, stream);
 }
 
 void
@@ -366,7 +369,7 @@ show_brief (const json_t *node, FILE *stream)
         status_says (headline, "level", "ok")) ||
       real_in (node, "copies") < 2 ||
       json_is_false (json_object_get (node, "takeover-ready"))) {
-    show_details (node, stream);
+    show_details (node, false, stream);
     return;
   }
   show_write_through (node, "  ", stream);

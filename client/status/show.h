@@ -14,6 +14,12 @@ void show_brief (const json_t *node, FILE *stream);
 /* Give NODE, which may be NULL or an error, the key "headline". */
 void show_add_headline (json_t *node);
 
+/* The three lines for VOLUME, which may be NULL, if its node is silent. */
+void show_silence (const char *volume, FILE *stream);
+
+/* If NODE is the error of such a node, add the pool and the action to it. */
+void show_add_silence (json_t *node);
+
 /* Three lines for that key of OBJECT, if it is there, each after MARGIN. */
 void show_headline (const json_t *object, const char *margin, FILE *stream);
 

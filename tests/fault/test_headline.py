@@ -34,7 +34,7 @@ def becomes(machine, state, title):
         seen, brief, piped = views() or ({}, [], [])
         lines = seen and [seen['text'], f'status: {seen["status-text"]}',
                           f'action: {seen["action-text"] or "none"}']
-        return brief[:3] == lines == [line[2:] for line in piped[2:5]] and seen
+        return brief[:3] == lines == piped[:3] and seen
     seen = wait_for(agree, f'{machine.name} shows {pattern}', WAIT, 0.2)
     equal(seen['state'], state, 'the state')
     machine.program('twinlog', 'wait', '--for', 'Served', '--timeout', '0',
@@ -47,7 +47,7 @@ def becomes(machine, state, title):
 
 def follow(machine, action):
     """Run the command that ends ACTION."""
-    program, *words = shlex.split(action.rpartition(': ')[2])
+    program, *words = shlex.split(action.partition('run: ')[2])
     if program == 'zfs':
         mounts.zfs(machine, ' '.join(words))
     else:
@@ -88,15 +88,15 @@ def test_outage():
 
     site.blackout()
     b.boot()
-    contains(becomes(b, 'unknown', 'NOT SERVED by b, and no contact with .*'),
-             ['start the peer', "stop the clients' databases"], 'the action')
+    contains(becomes(b, 'unknown', 'no contact with .*'),
+             ['read the status on', 'The primary is lost'], 'the action')
     a.boot()
     for machine in site.nodes:
         action = becomes(machine, 'not-served',
                          'NOT SERVED by a or b since TIME or earlier')
-        equal(action, "stop the clients' databases and VMs, then run on "
-              'either machine: twinlog failover slog0 --accept-loss',
-              'the action')
+        equal(action, "only giving up those writes helps; stop the clients' "
+              'databases and VMs, then run: twinlog failover slog0 '
+              '--accept-loss', 'the action')
     contains(a.program('twinlog', 'check', '--quiet', expect=pair.FAILED),
              ['tank: NOT SERVED by', f'\naction: {action}\nA crash'], 'check')
     mailed(site, 'NOT SERVED by a or b', action)
@@ -127,7 +127,7 @@ def test_faults():
 
     a.write('run/twinlog-slog0.stopped', '')
     action = becomes(b, 'stopped', 'STOPPED on a since TIME')
-    contains(action, 'run on a:', 'the action')
+    contains(action, 'on a, run:', 'the action')
     follow(a, action)
     is_healthy(site, a)
 
@@ -143,6 +143,12 @@ def test_faults():
     action = becomes(a, 'served', 'served by a, WITHOUT A STANDBY since TIME')
     check(action.startswith('boot b;'), action)
     mailed(site, 'served by a, WITHOUT A STANDBY', action)
+    pair.wait_for(lambda: 'DEGRADED' in headline(a)['status-text'],
+                  'write-through is explained', WAIT)
+    check(not re.search('next: nothing|takeover: ',
+                        terminal.output(a, 'status')), 'needless lines')
+    contains(b.program('twinlog', 'status', 'slog0', expect=pair.UNREACHABLE),
+             ['tank: UNKNOWN', "read the other machine's status"], 'dead node')
     b.boot()
     is_healthy(site, a)
 

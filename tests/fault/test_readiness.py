@@ -121,6 +121,9 @@ def test_disks():
     # Both machines lose one disk of the raidz, and then a second one.
     os.rename(first.path, f'{a.root}/first')
     verdict(b, 'ready', [], ['disk-missing@a', 'disk-missing@b'])
+    contains(b.node.twinlog('status').stdout,
+             ['tank: served by a, with a MISSING DISK\n',
+              'action: follow "Replacing a disk"'], 'the headline')
     os.rename(second.path, f'{a.root}/second')
     verdict(b, 'not-ready', ['too-few-disks@b'], ['too-few-disks@a'])
     os.rename(f'{a.root}/first', first.path)

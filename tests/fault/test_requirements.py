@@ -36,7 +36,7 @@ def test_features_and_importers():
     b.write('etc/pve/storage.cfg',
             storages.format(socket.gethostname().split('.')[0]))
     answer = verdict(b, 'not-ready', ['feature-missing@b'],
-                     ['feature-enabled@b', 'importer@a', 'importer@b'])
+                     ['importer@a', 'importer@b', 'feature-enabled@b'])
     names(answer['problems'], 'org.example:used of pool tank')
     names(answer['warnings'], "disable 'zfs-import@t\\x61nk.service'",
           'pvesm set vms ')
@@ -210,6 +210,7 @@ def test_what_clients_get():
     a.write('etc/krb5.keytab', '')
     b.write('etc/exports', a.read('etc/exports'))
     names(verdict(a, 'not-ready', ['setup-differs@b'])['problems'], 'keytab')
+    contains(a.verdict(), ['would change client access'], 'the last line')
     b.write('etc/krb5.keytab', '')
     verdict(a, 'ready')
 
@@ -255,8 +256,8 @@ def test_nfs_server():
     a.write('bin/nfsconf', nfsconf.format('vers4.0 = off'))
     b.write('bin/nfsconf', nfsconf.format('Vers3 = No'))
     names(verdict(a, 'not-ready',
-                  ['export-unmounted@a', 'exports-differ@b', 'setup-differs@b',
-                   'services@b'], warnings)['problems'],
+                  ['services@b', 'export-unmounted@a', 'exports-differ@b',
+                   'setup-differs@b'], warnings)['problems'],
           'tank/state', '192.0.2.2, which only exportfs', 'vers3 is n, but y')
     has_datasets(a, dataset('tank/data', 'on'))
     b.write('etc/exports', '/tank/data 192.0.2.2(rw)\n')

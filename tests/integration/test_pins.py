@@ -42,7 +42,7 @@ def are_apart(both):
                        (both.b, both.b.get('peer-node') or 'the peer')):
         contains(node.twinlog('status').stdout,
                  [f'{name} refuses the key {key}',
-                  f'run on {name}: twinlog forget-peer slog0'], 'the headline')
+                  f'on {name}, run: twinlog forget-peer slog0'], 'the headline')
         equal(node.get('peer-role'), 'Unknown', 'the peer')
 
 

@@ -23,8 +23,8 @@ def shows(node, title, action):
     """Wait for the headline's TITLE, and for the end of its ACTION."""
     def is_shown():
         text = node.twinlog('status', expect=DONE).stdout
-        return re.search(rf'\n  slog0: {title}( since .*)?\n  status: .*\n'
-                         rf'  action: .*{action}\n', text)
+        return re.match(rf'slog0: {title}( since .*)?\nstatus: .*\n'
+                        rf'action: .*{action}\n', text)
     try:
         pair.wait_for(is_shown, f'{node.name}: {title}; {action}', 5)
     except pair.Failure:
@@ -54,8 +54,8 @@ def test_primary_is_killed():
     both = create()
     a, b = both.nodes
     a.kill()
-    shows(b, 'NOT SERVED by b, and no contact with a',
-          f'switch it off, and {FAILOVER.format("b")} --fenced')
+    shows(b, 'no contact with a',
+          f'only if it is switched off, {FAILOVER.format("b")} --fenced')
     a.start()
     for node in both.nodes:
         shows(node, 'NOT SERVED by a or b', FAILOVER.format('b'))
@@ -110,8 +110,7 @@ def secondary_first(both):
 def primary_first(both):
     spooled.write(both.a, b'3', 1)
     both.a.terminate()
-    shows(both.b, 'NOT SERVED by b, and no contact with a',
-          f'{FAILOVER.format("b")} --fenced')
+    shows(both.b, 'no contact with a', f'{FAILOVER.format("b")} --fenced')
     both.b.terminate()
 
 

@@ -44,7 +44,7 @@ FINDING (TL_FINDING_BUSY, "busy", UNKNOWN, UNKNOWN, TL_IS_SYMPTOM,
          "a takeover, a move or a proof is in progress", "wait")
 FINDING (TL_FINDING_NOT_INSPECTED, "not-inspected", UNKNOWN, UNKNOWN,
          TL_IS_SYMPTOM, "the inspection has not finished",
-         "if this lasts, check whether zpool or a disk hangs")
+         "if this lasts for minutes, see not-inspected in twinlog-readiness(7)")
 FINDING (TL_FINDING_NEWER_AGENT, "newer-agent", UNKNOWN, UNKNOWN, 0,
          "twinlog-pools reports a finding of a later release",
          "upgrade and restart this node while it is the standby (twinlog move)")
@@ -78,8 +78,8 @@ FINDING (TL_FINDING_POOL_ON_STANDBY, "pool-on-standby", PREVENTS, NONE, 0,
          "see next: in twinlog status VOLUME")
 FINDING (TL_FINDING_LOG_UNUSED, "log-unused", PREVENTS, PREVENTS,
          TL_IS_OF_POOLS, "ZFS does not use its log on the volume",
-         "see write-through: in twinlog status VOLUME; if you took the log "
-         "offline, run zpool offline -t and then zpool online on it")
+         "if this lasts, see \"A log that ZFS does not use\" in "
+         "twinlog-recovery(7)")
 FINDING (TL_FINDING_LOG_UNLABELLED, "log-unlabelled", PREVENTS, PREVENTS,
          TL_IS_OF_POOLS, "the volume lacks the ZFS label of a pool's log",
          "run twinlog write-through VOLUME on, and then off")
@@ -98,7 +98,7 @@ FINDING (TL_FINDING_DISK_TOO_SMALL, "disk-too-small", PREVENTS, WARNING, 0,
          "rescan it there, and reread its partition table")
 FINDING (TL_FINDING_TOO_FEW_DISKS, "too-few-disks", PREVENTS, WARNING,
          TL_IS_LIFTED_BY_MOVE_ONLY, "too few disks answer for a takeover",
-         "check the cables, or replace the failed disk")
+         "check the cables, or see \"Replacing a disk\" in twinlog-guide(7)")
 FINDING (TL_FINDING_VDEV_MISSING, "vdev-missing", PREVENTS, NONE, 0,
          "a vdev that the import needs is not visible",
          "connect the disk to both machines, or replace it with a shared one")
@@ -132,6 +132,17 @@ FINDING (TL_FINDING_MULTIHOST_NEEDS_ID, "multihost-needs-id", PREVENTS, NONE, 0,
 FINDING (TL_FINDING_FEATURE_MISSING, "feature-missing", PREVENTS, NONE,
          TL_IS_OF_POOLS, "ZFS lacks a feature that a pool uses",
          "upgrade OpenZFS there, and reboot that machine")
+FINDING (TL_FINDING_SERVICES, "services", PREVENTS, WARNING, 0,
+         "a service could not start", "")
+FINDING (TL_FINDING_NFS_OFF_POOL, "nfs-off-pool", PREVENTS, PREVENTS,
+         TL_IS_OF_POOLS,
+         "serve-nfs= is not on a mounted dataset of the volume's pools",
+         "name a directory there")
+FINDING (TL_FINDING_LINK_DOWN, "link-down", PREVENTS, WARNING, 0,
+         "the link of watch-link= is down", "check its cable")
+
+/* ---- After those, so that one is first only if a crash is taken over ---- */
+
 FINDING (TL_FINDING_KEY_MISSING, "key-missing", PREVENTS, UNKNOWN,
          TL_IS_PARTIAL | TL_IS_OF_POOLS, "a dataset could not be unlocked", "")
 FINDING (TL_FINDING_EXPORT_UNMOUNTED, "export-unmounted", PREVENTS, PREVENTS,
@@ -159,14 +170,6 @@ FINDING (
     "give /etc/group and /etc/passwd the same members and ids on both machines")
 FINDING (TL_FINDING_SETUP_DIFFERS, "setup-differs", PREVENTS, NONE,
          TL_IS_PARTIAL, "some clients would not be served", "")
-FINDING (TL_FINDING_SERVICES, "services", PREVENTS, WARNING, 0,
-         "a service could not start", "")
-FINDING (TL_FINDING_NFS_OFF_POOL, "nfs-off-pool", PREVENTS, PREVENTS,
-         TL_IS_OF_POOLS,
-         "serve-nfs= is not on a mounted dataset of the volume's pools",
-         "name a directory there")
-FINDING (TL_FINDING_LINK_DOWN, "link-down", PREVENTS, WARNING, 0,
-         "the link of watch-link= is down", "check its cable")
 FINDING (TL_FINDING_FAILED_BEFORE, "failed-before", UNKNOWN, UNKNOWN,
          TL_IS_ADVISORY | TL_IS_PAST,
          "this machine could not serve the pools when it last tried",
@@ -178,16 +181,26 @@ FINDING (TL_FINDING_FAILED_BEFORE, "failed-before", UNKNOWN, UNKNOWN,
 FINDING (TL_FINDING_ARBITER_UNPROVEN, "arbiter-unproven", UNKNOWN, UNKNOWN,
          TL_IS_SYMPTOM, TL_UNPROVEN, TL_UNPROVEN_REMEDY)
 
-/* ---- Warnings ---- */
+/* ---- Warnings: present risks to the data, faults, and then settings ---- */
 
+FINDING (TL_FINDING_DISK_MISSING, "disk-missing", WARNING, WARNING, 0,
+         "a disk of a pool does not answer",
+         "check its cable, or see \"Replacing a disk\" in twinlog-guide(7)")
+FINDING (TL_FINDING_STALE_LOG, "stale-log", WARNING, WARNING, TL_IS_ADVISORY,
+         "a dataset may keep the header of the lost log, and lose its last "
+         "writes in a crash",
+         "load its key, and leave it unmounted until this warning ends; see "
+         "\"A loss was accepted\" in twinlog-recovery(7)")
+FINDING (TL_FINDING_UNREPLAYED, "unreplayed", WARNING, WARNING, TL_IS_ADVISORY,
+         "ZFS cannot replay a dataset, so its last writes before a takeover "
+         "may exist only in RAM",
+         "run zfs load-key or zfs set volmode=dev on it, or mount it")
 FINDING (TL_FINDING_HANGS, "hangs", WARNING, WARNING,
          TL_IS_ADVISORY | TL_IS_OUTAGE, "the serving machine hangs",
          "see next: in twinlog status VOLUME there")
 FINDING (TL_FINDING_SLOW, "slow", WARNING, WARNING, TL_IS_ADVISORY,
          "clients may be waiting, but no hang is proven",
          "see zpool iostat -vl 1, and the kernel's log")
-FINDING (TL_FINDING_UNWATCHED, "unwatched", WARNING, WARNING, TL_IS_ADVISORY,
-         "a hang could go unnoticed", "")
 FINDING (TL_FINDING_NOT_SERVED, "not-served", WARNING, WARNING, TL_IS_OUTAGE,
          "a dataset or service is not served",
          "see journalctl -u twinlog-pools@VOLUME")
@@ -199,17 +212,43 @@ FINDING (TL_FINDING_NFS_STATE_FULL, "nfs-state-full", WARNING, WARNING, 0,
          "delete files or snapshots, or raise the quota")
 FINDING (TL_FINDING_NFS_DEGRADED, "nfs-degraded", WARNING, WARNING,
          TL_IS_ADVISORY, "NFS is degraded", "")
+FINDING (TL_FINDING_UNIT_DOWN, "unit-down", WARNING, WARNING, TL_IS_ADVISORY,
+         "an added unit needs attention", "")
+FINDING (TL_FINDING_LUN_MISSING, "lun-missing", WARNING, WARNING,
+         TL_IS_ADVISORY, "a LUN is missing, or would be after a takeover", "")
+FINDING (TL_FINDING_CHECK_FAILED, "check-failed", WARNING, WARNING,
+         TL_IS_ADVISORY, "the command of serve-check= fails",
+         "see journalctl -u twinlog-pools@VOLUME")
 FINDING (TL_FINDING_ARBITER_DISK, "arbiter-disk", WARNING, WARNING, 0,
          "only two of three arbiter disks answer",
-         "repair the third, or replace it with twinlog arbiter add")
+         "see \"Replacing a disk\" in twinlog-guide(7)")
 FINDING (TL_FINDING_ARBITER_PLACE, "arbiter-place", WARNING, WARNING, 0,
          "the fence of another volume reserves an arbiter disk",
          "move the arbiter to disks of this volume's pools")
 FINDING (TL_FINDING_ARBITER_TABLE, "arbiter-table", WARNING, WARNING, 0,
          "the node would not notice if an arbiter partition moved",
          "run systemctl reload twinlog@VOLUME")
-FINDING (TL_FINDING_DISK_MISSING, "disk-missing", WARNING, WARNING, 0,
-         "a disk of a pool does not answer", "check its cable, or replace it")
+FINDING (TL_FINDING_EARLY_ACK, "early-ack", WARNING, WARNING, TL_IS_ADVISORY,
+         "acknowledged writes can be lost", "")
+FINDING (TL_FINDING_NO_ROOM, "no-room", WARNING, WARNING, TL_IS_ADVISORY,
+         "a shutdown without write-through could not save the volume, and "
+         "would lose its writes",
+         "free space there, or set up a spool")
+FINDING (
+    TL_FINDING_CACHEFILE, "cachefile", WARNING, WARNING, 0,
+    "a boot would import a pool from /etc/zfs/zpool.cache, without a fence",
+    "set cachefile=none on the pool, and remove that file if it still lists "
+    "the pool and no local one")
+FINDING (TL_FINDING_IMPORT_SCAN, "import-scan", WARNING, WARNING, 0,
+         "a boot can import a pool without a fence",
+         "give each local pool a cache file, and run systemctl disable "
+         "zfs-import-scan")
+FINDING (TL_FINDING_IMPORTER, "importer", WARNING, WARNING, 0,
+         "another program imports a pool without a fence", "")
+FINDING (TL_FINDING_NOT_HELD, "not-held", WARNING, WARNING, TL_IS_ADVISORY,
+         "a disk is outside the reservation, so a takeover could not abort a "
+         "write that is stuck in it",
+         "")
 FINDING (TL_FINDING_LOCAL_DISK, "local-disk", WARNING, WARNING, 0,
          "a takeover would continue without a disk that only the serving "
          "machine sees",
@@ -222,19 +261,10 @@ FINDING (
     TL_FINDING_FEATURE_ENABLED, "feature-enabled", WARNING, WARNING, 0,
     "ZFS lacks a feature that a pool may begin to use",
     "upgrade OpenZFS there, and reboot that machine while it is the standby")
+FINDING (TL_FINDING_UNWATCHED, "unwatched", WARNING, WARNING, TL_IS_ADVISORY,
+         "a hang could go unnoticed", "")
 FINDING (TL_FINDING_DATASET_UNMOUNTED, "dataset-unmounted", WARNING, WARNING, 0,
          "a takeover would not unlock or mount a dataset", "")
-FINDING (
-    TL_FINDING_CACHEFILE, "cachefile", WARNING, WARNING, 0,
-    "a boot would import a pool from /etc/zfs/zpool.cache, without a fence",
-    "set cachefile=none on the pool, and remove that file if it still lists "
-    "the pool and no local one")
-FINDING (TL_FINDING_IMPORT_SCAN, "import-scan", WARNING, WARNING, 0,
-         "a boot can import a pool without a fence",
-         "give each local pool a cache file, and run systemctl disable "
-         "zfs-import-scan")
-FINDING (TL_FINDING_IMPORTER, "importer", WARNING, WARNING, 0,
-         "another program imports a pool without a fence", "")
 FINDING (TL_FINDING_MOUNT_GENERATOR, "mount-generator", WARNING, WARNING,
          TL_IS_ADVISORY,
          "zfs-mount-generator has a list of the pool, so systemd would unmount "
@@ -270,24 +300,11 @@ FINDING (TL_FINDING_FILE_DIFFERS, "file-differs", WARNING, WARNING,
 FINDING (TL_FINDING_PARAMETERS_DIFFER, "parameters-differ", WARNING, WARNING,
          TL_IS_UNMAILED, "the nodes have different parameters",
          "use the same file on both machines")
-FINDING (TL_FINDING_NOT_HELD, "not-held", WARNING, WARNING, TL_IS_ADVISORY,
-         "a disk is outside the reservation, so a takeover could not abort a "
-         "write that is stuck in it",
-         "")
 FINDING (TL_FINDING_PATH_UNCHECKED, "path-unchecked", WARNING, WARNING,
          TL_IS_ADVISORY,
          "a dataset might stay locked or unmounted, since a path of the "
          "serving machine was not checked",
          "")
-FINDING (TL_FINDING_UNIT_DOWN, "unit-down", WARNING, WARNING, TL_IS_ADVISORY,
-         "an added unit needs attention", "")
-FINDING (TL_FINDING_LUN_MISSING, "lun-missing", WARNING, WARNING,
-         TL_IS_ADVISORY, "a LUN is missing, or would be after a takeover", "")
-FINDING (TL_FINDING_CHECK_FAILED, "check-failed", WARNING, WARNING,
-         TL_IS_ADVISORY, "the command of serve-check= fails",
-         "see journalctl -u twinlog-pools@VOLUME")
-FINDING (TL_FINDING_EARLY_ACK, "early-ack", WARNING, WARNING, TL_IS_ADVISORY,
-         "acknowledged writes can be lost", "")
 FINDING (TL_FINDING_FSTAB, "fstab", WARNING, WARNING, TL_IS_ADVISORY,
          "the next boot may fail, because /etc/fstab needs the pool before "
          "twinlog imports it",
@@ -327,19 +344,6 @@ FINDING (TL_FINDING_LEFT_UNMOUNTED, "left-unmounted", WARNING, WARNING,
          "takeover or a boot",
          "run zfs mount on it and export it again, or confirm that state with "
          "zfs set canmount=noauto")
-FINDING (TL_FINDING_NO_ROOM, "no-room", WARNING, WARNING, TL_IS_ADVISORY,
-         "a shutdown without write-through could not save the volume, and "
-         "would lose its writes",
-         "free space there, or set up a spool")
-FINDING (TL_FINDING_UNREPLAYED, "unreplayed", WARNING, WARNING, TL_IS_ADVISORY,
-         "ZFS cannot replay a dataset, so its last writes before a takeover "
-         "may exist only in RAM",
-         "run zfs load-key or zfs set volmode=dev on it, or mount it")
-FINDING (TL_FINDING_STALE_LOG, "stale-log", WARNING, WARNING, TL_IS_ADVISORY,
-         "a dataset may keep the header of the lost log, and lose its last "
-         "writes in a crash",
-         "load its key, and leave it unmounted until this warning ends; see "
-         "\"A loss was accepted\" in twinlog-recovery(7)")
 
 /* ---- Warnings that the client adds to those of the verdict ---- */
 

@@ -49,24 +49,36 @@ draft_add_since (struct draft *d, int64_t ago)
             clock_text (d->now - ago, d->now, time));
 }
 
-/* A remedy of the table ends the line.  Otherwise the detail ends with one. */
+/* The manual has a recipe under the word of each finding. */
+static void
+act_on (struct draft *d, struct status_finding finding)
+{
+  if (finding.kind == TL_FINDING_DISK_MISSING ||
+      finding.kind == TL_FINDING_ARBITER_DISK)
+    ACTION (d, "follow \"Replacing a disk\" in twinlog-guide(7)");
+  else if (finding.kind == TL_FINDING_NO_AGENT && finding.node)
+    draft_start_agent (d, finding.node);
+  else if (finding.kind == TL_FINDING_BUSY)
+    draft_wait (d);
+  else
+    ACTION (d, "follow \"%s\" in twinlog-readiness(7)",
+            finding.kind < TL_FINDINGS ? tl_finding_word (finding.kind)
+                                       : "FINDINGS");
+}
+
+/* The status omits the table's remedy, which ends the line. */
 void
 draft_quote (struct draft *d, struct status_finding finding)
 {
-  const char *text = finding.text, *cut = strstr (text, "; ");
-  char remedy[HEADLINE_TEXT] = "";
-  size_t length = strlen (text);
+  char remedy[HEADLINE_TEXT] = "; ";
+  const char *end;
 
   if (finding.kind < TL_FINDINGS)
     tl_finding_remedy (finding.kind, d->volume, remedy, sizeof remedy);
-  if (remedy[0] && length >= strlen (remedy) + 2 &&
-      strcmp (text + length - strlen (remedy), remedy) == 0)
-    cut = text + length - strlen (remedy) - 2;
-  STATUS (d, "%.*s", (int)(cut ? (size_t)(cut - text) : length), text);
-  if (cut)
-    ACTION (d, "%s", cut + 2);
-  else
-    ACTION (d, "see \"FINDINGS\" in twinlog-readiness(7)");
+  end = remedy[2] ? strstr (finding.text, remedy) : NULL;
+  STATUS (d, "%.*s", end ? (int)(end - finding.text) : HEADLINE_TEXT - 1,
+          finding.text);
+  act_on (d, finding);
 }
 
 bool
@@ -85,12 +97,9 @@ draft_quote_kind (struct draft *d, enum tl_finding kind)
 /* ---- Actions that several states share ---- */
 
 void
-draft_fail_over (struct draft *d, const char *node, const char *options)
+draft_start_agent (struct draft *d, const char *node)
 {
-  size_t used = strlen (d->is->action);
-
-  snprintf (d->is->action + used, HEADLINE_TEXT - used,
-            "on %s, run: twinlog failover %s%s", node, d->volume, options);
+  ACTION (d, "on %s, run: systemctl start twinlog-pools@%s", node, d->volume);
 }
 
 /* Anybody can show another key, so the administrator has to compare it. */
@@ -106,7 +115,7 @@ draft_other_key (struct draft *d)
   STATUS (d, "%s refuses the key %s, because it has pinned another", refuser,
           text_in (tls, here ? "refused-fingerprint" : "fingerprint"));
   ACTION (d,
-          "if the status on %s has the same key, run on %s: twinlog "
+          "if the status on %s has the same key, on %s, run: twinlog "
           "forget-peer %s",
           d->peer, refuser, d->volume);
   return true;
@@ -117,7 +126,7 @@ draft_repair_arbiter (struct draft *d)
 {
   draft_add_status (d, text_in (d->json, "arbiter-reason"));
   ACTION (d,
-          "restart neither machine, and repair what this reports on both: "
+          "restart neither machine; to find the fault, on both, run: "
           "twinlog arbiter status %s",
           d->volume);
 }
@@ -126,8 +135,7 @@ void
 draft_split_brain (struct draft *d)
 {
   STATUS (d, "split brain: each node has data that its peer lacks");
-  ACTION (d, "run zpool list on both machines at once, and follow " RECIPE (
-                 "Split brain"));
+  ACTION (d, "immediately follow " RECIPE ("Split brain"));
 }
 
 void
@@ -174,10 +182,8 @@ add_maintenance (struct draft *d)
   if (d->is->level == HEADLINE_OK)
     d->is->level = HEADLINE_NOTICE;
   if (!d->is->action[0])
-    ACTION (
-        d,
-        "to end it sooner, run on either machine: twinlog maintenance %s off",
-        d->volume);
+    ACTION (d, "to end the maintenance sooner, run: twinlog maintenance %s off",
+            d->volume);
 }
 
 static void
@@ -231,20 +237,19 @@ headline_of (const struct takeover_status *node, int64_t now,
 }
 
 void
-headline_of_silence (const char *volume, const char *node,
+headline_of_silence (const char *subject, const char *node,
                      struct headline *headline)
 {
   struct draft d = {.is = headline};
 
   *headline = (struct headline){.level = HEADLINE_WARNING};
-  control_clean (volume, headline->subject, sizeof headline->subject);
+  control_clean (subject, headline->subject, sizeof headline->subject);
   TITLE (&d, "UNKNOWN on %s", node);
   STATUS (&d, "the node on %s does not answer; the other machine may serve",
           node);
   ACTION (&d,
           "restart nothing before you have read the other machine's status; "
-          "on %s, run: systemctl status twinlog@%s",
-          node, volume);
+          "follow " RECIPE ("The node does not answer"));
   finish (&d);
 }
 

@@ -33,8 +33,8 @@ struct headline {
 void headline_of (const struct takeover_status *node, int64_t now,
                   struct headline *headline);
 
-/* For a NODE of VOLUME that does not answer. */
-void headline_of_silence (const char *volume, const char *node,
+/* For a NODE that does not answer.  SUBJECT is its pools, or its volume. */
+void headline_of_silence (const char *subject, const char *node,
                           struct headline *headline);
 
 /* The key "headline" of twinlog-json(5). */

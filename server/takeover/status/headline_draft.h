@@ -1,4 +1,7 @@
-/* What the files that write a headline share. */
+/* What the files that write a headline share.  An action is one command, at its
+ * end and after "run: ", or the name of one recipe.  It contains no text of the
+ * status.
+ */
 #ifndef TWINLOG_STATUS_HEADLINE_DRAFT_H
 #define TWINLOG_STATUS_HEADLINE_DRAFT_H
 
@@ -6,8 +9,8 @@
 
 #include <stdio.h>
 
-#define RECIPE(name) "\"" name "\" in " RECOVERY_PAGE
-#define RECOVERY_PAGE "twinlog-recovery(7)"
+#define RECIPE(name) "\"" name "\" in twinlog-recovery(7)"
+#define PLAIN_RECIPE(name) "\"" name "\" in nbdkit-twinlog-plugin(1)"
 
 /* Each replaces a text of the draft D. */
 #define TITLE(d, ...) snprintf ((d)->title, sizeof (d)->title, __VA_ARGS__)
@@ -40,14 +43,14 @@ void draft_add_status (struct draft *d, const char *text);
 /* Add the time of AGO milliseconds before now to the title; 0 is unknown. */
 void draft_add_since (struct draft *d, int64_t ago);
 
-/* Make FINDING's text the status, and its remedy the action. */
+/* Make FINDING's text the status, and choose the action by its kind. */
 void draft_quote (struct draft *d, struct status_finding finding);
 
 /* Quote the first finding of that KIND, if there is one. */
 bool draft_quote_kind (struct draft *d, enum tl_finding kind);
 
-/* For a plain pair: the failover on NODE, with OPTIONS. */
-void draft_fail_over (struct draft *d, const char *node, const char *options);
+/* Start the agent on NODE. */
+void draft_start_agent (struct draft *d, const char *node);
 
 /* If a pin keeps the nodes apart, say so, and replace the action. */
 bool draft_other_key (struct draft *d);

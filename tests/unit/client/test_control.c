@@ -249,8 +249,9 @@ START_TEST (test_list)
   fclose (stream);
   stop (&node);
   if (_i == 1) {
-    ck_assert_ptr_eq (strstr (text, "a node:? role:Primary "), text);
-    ck_assert_ptr_nonnull (strstr (text, "\n\nb does not answer: the node at "
+    ck_assert_ptr_nonnull (strstr (text, "\na node:? role:Primary "));
+    ck_assert_ptr_nonnull (strstr (text, "\n\nb: UNKNOWN on this machine\n"));
+    ck_assert_ptr_nonnull (strstr (text, "\nb does not answer: the node at "
                                          "./run/twinlog/b.ctl is not running"));
     return;
   }
@@ -258,8 +259,11 @@ START_TEST (test_list)
   ck_assert_int_eq (json_object_del (json_array_get (nodes, 0), "headline"), 0);
   expected = json_pack ("[{s:s, s:s}, {s:s, s:s}]", "name", "a", "role",
                         "Primary", "name", "b", "error",
-                        "the node at ./run/twinlog/b.ctl is not running; see "
-                        "systemctl status 'twinlog@*'");
+                        "b: UNKNOWN on this machine (the node at "
+                        "./run/twinlog/b.ctl is not running; see "
+                        "systemctl status 'twinlog@*'); restart nothing before "
+                        "you have read the other machine's status; follow "
+                        "\"The node does not answer\" in twinlog-recovery(7)");
   ck_assert (json_equal (nodes, expected));
   json_decref (nodes);
   json_decref (expected);
