@@ -2,6 +2,7 @@
 line, a nonzero status or a refusal, nothing changed.
 """
 
+import glob
 import os
 import shutil
 
@@ -72,7 +73,8 @@ def test_missing():
     for node in both.nodes:
         node.terminate()
     for node in both.nodes:
-        os.unlink(node.state)
+        for path in glob.glob(f'{node.state}.saved') + [node.state]:
+            os.unlink(path)
     both.start()
     for node in both.nodes:
         status = node.status()
