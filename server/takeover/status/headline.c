@@ -61,7 +61,7 @@ act_on (struct draft *d, struct status_finding finding)
   else if (finding.kind == TL_FINDING_BUSY)
     draft_wait (d);
   else
-    ACTION (d, "follow \"%s\" in twinlog-readiness(7)",
+    ACTION (d, "follow the entry %s in twinlog-readiness(7)",
             finding.kind < TL_FINDINGS ? tl_finding_word (finding.kind)
                                        : "FINDINGS");
 }
