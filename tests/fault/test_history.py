@@ -127,6 +127,13 @@ def test_moves():
     equal([event['event'] for event in a.history() if event['alert']],
           ['takeover'], 'the alerts')
 
+    site.settle(a)
+    b.write('fail-import', '')
+    a.run('move', '--force', expect=pair.FAILED)
+    contains(a.event('takeover')['text'],
+             ['back after a failed move to b', 'on b, a pool is not imported'],
+             'the return')
+
 
 def test_findings():
     """One mail for each, despite a restart of the agent and a move."""

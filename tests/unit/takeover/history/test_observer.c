@@ -136,6 +136,35 @@ START_TEST (planned_move)
 }
 END_TEST
 
+/* The role goes to a, which fails, and comes back. */
+START_TEST (failed_move)
+{
+  static const char *const rows[][4] = {
+      {"", "", ",'handed-over':true",
+       "back after a failed move to a; cause: on a, no pool;"},
+      {"", ",'served':true", ",'handed-over':true",
+       "took over from a; cause: a reported \"this machine fails\";"},
+      {CUT, "", ",'handed-over':true", "took over from a; cause: a reported"},
+      {"", "", "," CUT, "took over from a; cause: the connection"},
+  };
+  char text[1024];
+
+  for (int i = 0; i < UNIT_COUNT (rows); i++) {
+    begin (PRIMARY);
+    pass (1, rows[i][0]);
+    snprintf (text, sizeof text, STANDBY ",'peer-machine':{'served':false%s}",
+              rows[i][1]);
+    pass (1, text);
+    pass (9, "'peer-machine':{'served':false,'failed':true,'moving':"
+             "'this machine fails','clients':{'text':'no pool'}}");
+    snprintf (text, sizeof text, PROMOTED "," JOINED "%s", rows[i][2]);
+    pass (1, text);
+    ck_assert_str_eq (alerts (), "takeover ");
+    assert_says (last_text (), rows[i][3]);
+  }
+}
+END_TEST
+
 START_TEST (one_machine_for_days)
 {
   begin (PRIMARY);
@@ -338,7 +367,7 @@ START_TEST (maintenance)
 }
 END_TEST
 
-UNIT_MAIN ("observer", maintenance, takeovers, stall, planned_move,
+UNIT_MAIN ("observer", maintenance, takeovers, stall, planned_move, failed_move,
            unseen_beginning, one_machine_for_days, flapping, one_machine_speaks,
            outages, loss_is_recalled, findings_once, findings_flap,
            findings_of_two_machines, findings_in_other_alerts)
