@@ -105,14 +105,17 @@ function attribute(entry, names) {
 /**
  * @param {string[]} names of all volumes
  * @param {string} only the volume whose events to show; empty for all
+ * @param {boolean} limited the user may be unable to read the journal
  */
-export function eventsCard(names, only) {
+export function eventsCard(names, only, limited) {
   // Other programs than twinlog use nbdkit too.
   const rows = entries.map(entry => attribute(entry, names))
     .filter(({volume, program}) =>
       volume ? !only || volume === only : program !== 'nbdkit')
     .slice(-SHOWN).reverse();
 
+  if (limited && !rows.length)
+    return null;
   return card(
     'events', 'Recent events',
     h('a', {'href': '#', 'data-action': 'logs'}, 'View all logs'),
@@ -126,7 +129,7 @@ export function eventsCard(names, only) {
         (!only && row.volume) || row.program.replace(/^nbdkit$/, 'node'))))));
 }
 
-/** Open Cockpit's page of logs. */
+/** Open Cockpit's page of logs, whose tag= takes only one name. */
 export function openLogs() {
-  cockpit.jump(`/system/logs#/?priority=debug&tag=${PROGRAMS.join()}`);
+  cockpit.jump(`/system/logs#/?priority=debug&SYSLOG_IDENTIFIER=${PROGRAMS}`);
 }

@@ -35,10 +35,26 @@ export function duration(seconds) {
 }
 
 /**
+ * The browser's present offset from UTC, such as "-05:00".  The page and the
+ * headline give all times in it, since the server may not know its zone's name.
+ * @param {string} [signs] for east and west
+ */
+export function offset(signs = '+-') {
+  const west = new Date().getTimezoneOffset();
+
+  return signs[Number(west > 0)] +
+    new Date(Math.abs(west) * 60000).toISOString().slice(11, 16);
+}
+
+/**
  * The time of day, and the date unless it is today's.
  * @param {Date} time
  */
 export function moment(time) {
-  return time.toDateString() === new Date().toDateString()
-    ? time.toLocaleTimeString() : time.toLocaleString();
+  const now = new Date();
+  const [[day, clock], [today]] = [time, now].map(one =>
+    new Date(Number(one) - now.getTimezoneOffset() * 60000).toISOString()
+      .split(/[T.]/));
+
+  return day === today ? clock : `${day} ${clock}`;
 }

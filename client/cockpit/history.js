@@ -44,6 +44,12 @@ function ask(name, changed) {
   }, failure => failed(failure.message));
 }
 
+/** What the user may read has changed. */
+export function forgetHistory() {
+  known.clear();
+  due.clear();
+}
+
 /** @param {Happening} event */
 function row(event) {
   const time = new Date(event['time-ms']);
@@ -59,13 +65,16 @@ function row(event) {
 /**
  * It also asks again when that is due, and then calls CHANGED.
  * @param {string} name
+ * @param {boolean} limited the user may be unable to read the journal
  * @param {() => void} changed
  */
-export function historyCard(name, changed) {
+export function historyCard(name, limited, changed) {
   const {events, notes} = known.get(name) || {events: [], notes: ['Loading…']};
 
   if (!cockpit.hidden && performance.now() >= (due.get(name) || 0))
     ask(name, changed);
+  if (limited && !events.length)
+    return null;
   return card(
     'history', 'History of both machines', null,
     ...notes.map(note => h('p.note', {}, note)),

@@ -3,12 +3,12 @@ import {h} from './dom.js';
 import {latency, number} from './format.js';
 import {link, peerName, roleLabel} from './pair.js';
 import {shortVerdicts} from './verdicts.js';
-import {headline, warnings} from './volume.js';
+import {headline} from './volume.js';
 import {card, state} from './widgets.js';
 import {rate} from './writes.js';
 
 const COLUMNS = ['Clients', 'Role here', 'Peer', 'Survives a crash', 'Takeover',
-                 'Writes', 'Warnings'];
+                 'Writes'];
 
 /** @param {Status} status */
 function writes(status) {
@@ -26,16 +26,12 @@ function writes(status) {
  */
 function cells(status, stale) {
   const [tone, text] = link(status);
-  const [first] = warnings(status);
-  const top = headline(status, stale);
   const done = status['connection-state'].startsWith('Sync')
     ? ` ${Math.floor(status['percent-in-sync'])}%` : '';
 
-  return [state(top.tone, top.title), roleLabel(status.role),
+  return [roleLabel(status.role),
           state(tone, `${peerName(status)}: ${text}${done}`),
-          ...shortVerdicts(status, stale), writes(status),
-          first ? state(first.tone, first.title) : '–']
-    .map((cell, i) => h('td', {'data-label': COLUMNS[i]}, cell));
+          ...shortVerdicts(status, stale), writes(status)];
 }
 
 /**
@@ -43,14 +39,16 @@ function cells(status, stale) {
  * @param {boolean} stale
  */
 function row(volume, stale) {
+  const {tone, title} = headline(volume, stale);
+  const all = [state(tone, title),
+               ...'error' in volume ? [] : cells(volume, stale)];
+
   return h('tr', {id: `volume-${volume.name}`},
            h('th', {scope: 'row'},
              h('a', {href: `#/${encodeURIComponent(volume.name)}`},
                volume.name)),
-           ...'error' in volume
-             ? [h('td', {colspan: COLUMNS.length},
-                  state('danger', `No status: ${volume.error}`))]
-             : cells(volume, stale));
+           ...COLUMNS.map((name, i) =>
+             h('td', {'data-label': name}, all[i] || '–')));
 }
 
 /**

@@ -2,10 +2,10 @@
 // only volume is shown at once.  The manual is twinlog-status(5).
 import {h, onClick, update} from './dom.js';
 import {eventsCard, followJournal, openLogs} from './events.js';
-import {duration, moment} from './format.js';
-import {historyCard} from './history.js';
+import {duration, moment, offset} from './format.js';
+import {forgetHistory, historyCard} from './history.js';
 import {listCard} from './list.js';
-import {askToMove} from './move.js';
+import {askToMove, followMove} from './move.js';
 import {isStale, poll, source} from './source.js';
 import {volumeCards, volumeTitle} from './volume.js';
 import {notice} from './widgets.js';
@@ -41,23 +41,38 @@ function notices() {
       `${duration(Math.round(Math.abs(Date.now() - source.time) / 1000))} ago.`,
       failure),
     isLimited() && notice(
-      'limited', 'info', 'Limited access',
-      'Without administrative access, only members of status-group= can read ' +
-      'a node’s status, and events may be missing.'),
+      'limited', 'info', 'This page needs administrative access',
+      'Click “Limited access” at the top to turn it on. Without it you ' +
+      'cannot move the pools.',
+      'Members of the volume’s status-group= can still read its status, and ' +
+      'members of systemd-journal its events.'),
     !source.volumes.length && notice(
-      'empty', 'info', 'No volume was found on this machine', source.remark,
-      'twinlog-guide(7) shows how to set one up.'),
+      'empty', 'info', 'No volume was found on this machine', source.remark),
     name && !chosen() &&
       notice('unknown', 'warning', `This machine has no volume ${name}`)];
+}
+
+/**
+ * Why the page cannot start a move, or empty.
+ * @param {Volume | undefined} volume
+ */
+function obstacleOf(volume) {
+  if (isLimited())
+    return 'A move needs administrative access';
+  if (isStale() || !volume || 'error' in volume)
+    return 'The status is out of date';
+  if (volume.role !== 'Primary')
+    return 'A move starts on the primary';
+  return volume['peer-role'] === 'Unknown' ? 'The peer is not connected' : '';
 }
 
 function render() {
   const volumes = source.volumes || [];
   const volume = chosen();
   const stale = isStale();
-  const obstacle = stale ? 'The status is out of date'
-    : isLimited() ? 'A move needs administrative access' : '';
+  const obstacle = obstacleOf(volume);
 
+  followMove(volume, obstacle);
   update(
     page,
     h('header', {id: 'top'},
@@ -70,8 +85,9 @@ function render() {
       ...volume ? volumeCards(volume, stale)
         : [volumes.length > 0 && listCard(volumes, stale)],
       source.volumes && eventsCard(volumes.map(({name}) => name),
-                                   volume ? volume.name : ''),
-      volume && historyCard(volume.name, render)));
+                                   volume ? volume.name : '', isLimited()),
+      volume && historyCard(volume.name, isLimited(), render),
+      h('p.note', {id: 'zone'}, `Times are in UTC${offset()}.`)));
 }
 
 onClick('logs', openLogs);
@@ -83,7 +99,11 @@ onClick('move', () => {
 });
 cockpit.addEventListener('locationchanged', render);
 cockpit.addEventListener('visibilitychange', render);
-superuser.addEventListener('changed', () => followJournal(render));
+superuser.addEventListener('changed', () => {
+  forgetHistory();
+  followJournal(render);
+  render();
+});
 followJournal(render);
 poll(render);
 render();

@@ -1,5 +1,5 @@
 // The dialog of a planned move.  twinlog move decides whether the move is safe:
-// first in a dry run, and again when it is confirmed.
+// in a dry run, again whenever the findings change, and when it is confirmed.
 import {h, onClick, update} from './dom.js';
 import {peerName} from './pair.js';
 import {notice} from './widgets.js';
@@ -18,12 +18,17 @@ const STAGES = {
   lost: ['warning', 'The connection was lost. The move may still be running.'],
 };
 
+const ASKING = ['checking', 'checked', 'refused'];
+// The dry run itself causes these findings, and they hide the others.
+const PASSING = ['busy', 'not-inspected'];
+
 const dialog = /** @type {HTMLDialogElement} */ (
   document.getElementById('move'));
 
 /**
  * @typedef {object} Move
- * @property {Status} status when the dialog was opened
+ * @property {Status} status at the last check
+ * @property {string} basis what must change for another check
  * @property {Check | Outcome} stage
  * @property {string} output
  * @property {Process} [dryRun]
@@ -49,7 +54,7 @@ function command(status) {
 /** @param {Move} move */
 function show(move) {
   const {status, stage, output} = move;
-  const asking = ['checking', 'checked', 'refused'].includes(stage);
+  const asking = ASKING.includes(stage);
 
   if (move !== current)
     return;
@@ -95,11 +100,48 @@ function run(move, words, outcome) {
 }
 
 /** @param {Status} status */
+function findings(status) {
+  return status['takeover-problems'].map(({reason, node}) => reason + node)
+    .join();
+}
+
+/**
+ * @param {Status} status
+ * @param {string} obstacle
+ */
+function check(status, obstacle) {
+  const earlier = current?.dryRun;
+
+  current = {status, basis: obstacle || findings(status), output: obstacle,
+             stage: obstacle ? 'refused' : 'checking'};
+  earlier?.close('cancelled');
+  if (obstacle)
+    show(current);
+  else
+    current.dryRun = run(current, [...command(status), '--dry-run'],
+                         failure => failure ? 'refused' : 'checked');
+}
+
+/** @param {Status} status */
 export function askToMove(status) {
-  current = {status, stage: 'checking', output: ''};
-  current.dryRun = run(current, [...command(status), '--dry-run'],
-                       failure => failure ? 'refused' : 'checked');
+  check(status, '');
   dialog.showModal();
+}
+
+/**
+ * @param {Volume | undefined} volume as it is now
+ * @param {string} obstacle why the page cannot start a move, or empty
+ */
+export function followMove(volume, obstacle) {
+  if (!current || !ASKING.includes(current.stage))
+    return;
+  const status = volume?.name === current.status.name && !('error' in volume)
+    ? volume : current.status;
+  const waits = !obstacle && current.dryRun &&
+    status['takeover-problems'].some(({reason}) => PASSING.includes(reason));
+
+  if (!waits && current.basis !== (obstacle || findings(status)))
+    check(status, obstacle);
 }
 
 // Cockpit terminates its child when the page goes away, as it does if the

@@ -1,6 +1,6 @@
 // The picture of both nodes and the replication link.
 import {h} from './dom.js';
-import {bytes, duration} from './format.js';
+import {bytes, duration, moment} from './format.js';
 import {card, facts, label, progress, state} from './widgets.js';
 
 /** @type {Record<string, Tone>} */
@@ -105,6 +105,7 @@ function versions(status) {
 /** @param {Status} status */
 export function pairCard(status) {
   const expires = status.tls && status.tls.expires;
+  const through = status['write-through']?.state;
 
   return card(
     'pair', 'Nodes', null,
@@ -118,9 +119,10 @@ export function pairCard(status) {
            disk: status['peer-disk-state'], address: status.peer})),
     resync(status),
     facts(['Arbiter', arbiter(status)],
+          ['Write-through', through !== 'off' && through],
           ['Versions', versions(status)],
           ['Last disconnect',
            status['peer-role'] === 'Unknown' && status['disconnect-reason']],
           ['Certificates', !!expires &&
-           `Valid until ${new Date(expires * 1000).toLocaleString()}`]));
+           `Valid until ${moment(new Date(expires * 1000))}`]));
 }

@@ -21,14 +21,12 @@ const LOOKS = {
 
 /**
  * @param {string} word
- * @param {string} role of the machine's node
  * @param {string} [detail]
  */
-function look(word, role, detail) {
+function look(word, detail) {
   const [tone, text] = LOOKS[word] || ['danger', word];
-  const missed = role === 'Primary' && ['stopped', 'away'].includes(word);
 
-  return state(missed ? 'warning' : tone, detail ? `${text}: ${detail}` : text);
+  return state(tone, detail ? `${text}: ${detail}` : text);
 }
 
 /**
@@ -43,36 +41,10 @@ function poolWord(service, name) {
   return pool.health === 'unknown' ? pool.place : pool.health;
 }
 
-/**
- * A disk may have failed too, so the pool keeps its warning.
- * @param {Status} status
- * @param {string} word
- */
-function explained(status, word) {
-  const on = (status['write-through'] || {}).state === 'on';
-
-  return on && word === 'DEGRADED'
-    ? [word, 'the log is offline; zpool status shows any other cause'] : [word];
-}
-
 /** @param {Status} status */
 function address(status) {
   return ((status.parameters || {})['serve-address'] || '').split(', ')
     .map(entry => entry.split('/')[0]).join(', ');
-}
-
-/**
- * The pools and services that a takeover moves.
- * @param {Status} status
- */
-export function served(status) {
-  const primary = status[status.role === 'Primary' ? 'service'
-    : 'peer-service'];
-
-  return [...(primary && primary.pools || []).map(({name}) => `pool ${name}`),
-          address(status) && `address ${address(status)}`,
-          (status.parameters || {})['serve-nfs'] && 'NFS']
-    .filter(Boolean).join(', ');
 }
 
 /**
@@ -84,9 +56,8 @@ export function serviceCard(status, stale) {
 
   if (!own || !peer)
     return null;
-  const machines = [
-    {name: status.node, role: status.role, is: own},
-    {name: peerName(status), role: status['peer-role'], is: peer}];
+  const machines = [{name: status.node, is: own},
+                    {name: peerName(status), is: peer}];
   const pools = new Set([...own.pools || [], ...peer.pools || []]
     .map(({name}) => name));
 
@@ -96,11 +67,10 @@ export function serviceCard(status, stale) {
    */
   function row(title, read) {
     return h('tr', {}, h('th', {scope: 'row'}, title),
-             ...machines.map(({name, role, is}) => {
+             ...machines.map(({name, is}) => {
                const [word, detail] = stale ? ['unknown'] : read(is);
 
-               return h('td', {'data-label': `On ${name}`},
-                        look(word, role, detail));
+               return h('td', {'data-label': `On ${name}`}, look(word, detail));
              }));
   }
 
@@ -112,7 +82,7 @@ export function serviceCard(status, stale) {
                          h('th', {scope: 'col'}, `On ${name}`)))),
       h('tbody', {},
         ...[...pools].map(name =>
-          row(`Pool ${name}`, is => explained(status, poolWord(is, name)))),
+          row(`Pool ${name}`, is => [poolWord(is, name)])),
         row(`Address ${address(status)}`,
             is => [is.address, is['address-text']]),
         row('NFS', is => [is.nfs, is['nfs-text']]))));

@@ -1,4 +1,5 @@
 // Asks for the status of all volumes while the page is visible.
+import {offset} from './format.js';
 
 // Milliseconds.  A node that hangs delays an answer by the --timeout.
 const PAUSE = 2000;
@@ -45,7 +46,9 @@ export function poll(changed) {
     if (asking || cockpit.hidden)
       return;
     const time = Date.now();
-    const process = cockpit.spawn(COMMAND, {superuser: 'try', err: 'message'});
+    const process = cockpit.spawn(COMMAND, {
+      superuser: 'try', err: 'message',
+      environ: [`TZ=UTC${offset('-+')}`]}); // POSIX counts to the west
     const limit = setTimeout(() => process.close('timeout'), GIVE_UP);
     /**
      * @param {string | undefined} output

@@ -38,55 +38,6 @@ function work(spool, size) {
              behind ? `${bytes(behind)} left` : 'Waiting for the disk');
 }
 
-/**
- * The cost of a crash of both machines, by write-through and the spools.
- * @param {Status} status
- * @param {boolean} stale
- * @returns {{tone: Tone, long: string, reason?: string}}
- */
-export function doubleCrash(status, stale) {
-  const unknown = 'If both crash, the loss is unknown';
-  const lost = 'If both crash, the volume’s data may be lost';
-  const own = status.spool;
-  const through = status['survival-reason'] === 'write-through';
-  const current = [
-    {name: status.node, disk: status['disk-state'], set: status.parameters,
-     spool: own ? own.state : 'none'},
-    {name: peerName(status), disk: status['peer-disk-state'],
-     set: status['peer-parameters'],
-     spool: status['peer-spool-state'] || 'unknown'},
-  ].filter(({disk}) => disk === 'UpToDate');
-  const synced = current.filter(({spool}) => spool === 'follows');
-  const lags = synced.map(({set}) => set && set['spool-lag'])
-    .flatMap(lag => typeof lag === 'number' ? [lag] : []);
-
-  if (stale || !['yes', 'no'].includes(status['survival-verdict'] || '') ||
-      status['survival-reason'] === 'split-brain')
-    return {tone: 'warning', long: unknown};
-  if (through)
-    return {tone: 'good', long: 'If both crash, no write would be lost',
-            reason: 'write-through is on'};
-  // The peer does not report its medium, which is probably the same.
-  if (own && own.volatile)
-    return {tone: 'warning', long: lost,
-            reason: `the spool of ${status.node} is in RAM`};
-  if (lags.length) {
-    const lag = Math.max(...lags);
-
-    return {tone: 'info',
-            long: lag ? `If both crash, up to ${lag} s of writes may be lost`
-              : 'If both crash, the spool has every write',
-            reason: 'the spool is in sync on ' +
-              `${synced.map(({name}) => name).join(' and ')}; ` +
-              'this assumes a durable disk'};
-  }
-  if (synced.length || !current.length ||
-      current.some(({spool}) => spool === 'unknown'))
-    return {tone: 'warning', long: unknown};
-  return {tone: 'warning', long: lost,
-          reason: 'no spool is in sync, and write-through is not on'};
-}
-
 /** @param {Status} status */
 export function spoolCard(status) {
   const spool = status.spool;
@@ -103,6 +54,6 @@ export function spoolCard(status) {
           ['Last failure', spool && spool.trouble],
           ['Restored as of', spool && spool.restored &&
            moment(new Date(spool.restored.time))],
-          ['Path', spool && spool.path]),
+          ['Path', spool && spool.path + (spool.volatile ? ', in RAM' : '')]),
     spool && work(spool, status.size));
 }

@@ -34,10 +34,10 @@ interface Service {
   'nfs-text': string;
 }
 
-interface Settings {
-  'serve-address'?: string | null;
-  'serve-nfs'?: string | null;
-  'spool-lag'?: number | null;
+interface Finding {
+  reason: string;
+  node: string | null;
+  text: string;
 }
 
 interface Headline {
@@ -61,10 +61,6 @@ interface Status {
   'peer-spool-state'?: string;
   view: {number: number};
   clients: number;
-  suspended: boolean;
-  'suspended-reason': string;
-  trouble: string;
-  'may-promote-reason': string;
   'disconnect-reason': string;
   'out-of-sync': number;
   'percent-in-sync': number;
@@ -77,23 +73,18 @@ interface Status {
   arbiter: boolean;
   'arbiter-answers'?: boolean | null;
   'arbiter-reason'?: string;
-  next?: string;
-  'next-text'?: string;
   'survival-verdict'?: string;
-  'survival-reason'?: string;
   'survival-text': string;
-  'write-through'?: {state: string, text: string} | null;
-  'log-loss'?: string | null;
+  'write-through'?: {state: string} | null;
   takeover?: string;
   'takeover-verdict'?: string;
   'takeover-text': string;
-  'takeover-problems': {text: string}[];
-  'takeover-warnings': {text: string}[];
+  'takeover-problems': Finding[];
+  'takeover-warnings': Finding[];
   machine?: {pools?: {name: string, place: string}[]} | null;
   service?: Service | null;
   'peer-service'?: Service | null;
-  parameters?: Settings;
-  'peer-parameters'?: Settings | null;
+  parameters?: {'serve-address'?: string | null};
   version: string;
   'peer-version'?: string | null;
   spool?: Spool | null;

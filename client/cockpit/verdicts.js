@@ -1,8 +1,6 @@
 // What a crash would do.  The node gives both verdicts on one machine's crash,
 // and their reasons; this file chooses a heading and a color for each word.
 import {h} from './dom.js';
-import {served} from './service.js';
-import {doubleCrash} from './spool.js';
 import {card, icon, state} from './widgets.js';
 
 /** @typedef {{tone: Tone, short: string, long: string}} Look */
@@ -24,19 +22,7 @@ const TAKEOVER = {
   'unknown': {tone: 'warning', short: 'Unknown',
               long: 'It is unknown whether the other machine would take over'},
   'off': {tone: 'plain', short: 'Off',
-          long: 'Takeover is left to you or your cluster manager'},
-};
-
-/** @type {Record<string, string>} */
-const STEPS = {
-  'wait': 'This machine waits',
-  'refuse': 'This machine has no safe next step',
-  'promote': 'Next step: make this node the primary',
-  'fence': 'Next step: fence the other machine',
-  'import': 'Next step: import the pools',
-  'move': 'Next step: move the pools to the peer',
-  'give-back': 'Next step: clear the disk reservations',
-  'reset': 'Next step: reset this machine',
+          long: 'Automatic takeover is off'},
 };
 
 /**
@@ -62,7 +48,7 @@ export function shortVerdicts(status, stale) {
 
 /**
  * @param {string} id
- * @param {Pick<Look, 'tone' | 'long'>} is
+ * @param {Look} is
  * @param {...Child} reasons
  */
 function verdict(id, is, ...reasons) {
@@ -72,29 +58,28 @@ function verdict(id, is, ...reasons) {
 }
 
 /**
+ * A finding without its remedy, which could contradict the headline's action.
+ * @param {Finding} finding
+ */
+function fault({text}) {
+  return text.split('; ')[0];
+}
+
+/**
  * @param {Status} status
  * @param {boolean} stale
  */
 export function crashCard(status, stale) {
   const outdated = ['the status is out of date'];
-  const problems = status['takeover-problems'].map(({text}) => text);
-  const survival = [status['survival-text']];
-  const moved = status['takeover-verdict'] === 'ready' && served(status);
-  const both = doubleCrash(status, stale);
+  const problems = status['takeover-problems'].map(fault);
   const takeover = [
     ...problems.length ? problems : [status['takeover-text']],
-    moved && `it would serve ${moved}`,
-    ...status['takeover-warnings'].map(({text}) => state('warning', text))];
+    ...status['takeover-warnings'].map(one => state('warning', fault(one)))];
 
   return card(
     'crash', 'If one machine crashes now', null,
     verdict('survival', look(SURVIVAL, status['survival-verdict'], stale),
-            ...stale ? outdated : survival),
+            ...stale ? outdated : [status['survival-text']]),
     verdict('takeover', look(TAKEOVER, status['takeover-verdict'], stale),
-            ...stale ? outdated : takeover),
-    verdict('both', both, ...stale ? outdated : [both.reason]),
-    !stale && status.next && status.next !== 'nothing' &&
-      verdict('next', {tone: 'info',
-                       long: STEPS[status.next] || `Next step: ${status.next}`},
-              status['next-text']));
+            ...stale ? outdated : takeover));
 }

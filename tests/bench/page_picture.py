@@ -36,7 +36,7 @@ def test_picture():
     with cockpit.cockpit_files() as files:
         page = cockpit.Browser()
         page.open(cockpit.GuestSession(files, site.a))
-        page.shows('#takeover', 'it would serve')
+        page.shows('#takeover', 'machine would take over')
         page.resize(1400, 1200 + page.script(
             'return Math.ceil(document.querySelector("#writes")'
             '.getBoundingClientRect().top) - 2 - innerHeight'))

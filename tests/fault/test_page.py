@@ -1,10 +1,13 @@
 """The page, in a real Cockpit and Chromium, with real nodes."""
 
+import datetime
 import json
 import os
 import re
 import shutil
 import signal
+import zoneinfo
+from pathlib import Path
 
 from selenium.webdriver import Keys
 
@@ -15,7 +18,10 @@ from lib.pair import check, equal
 MARKUP = '<img src=x onerror=alert(1)> & <b>'
 TWINLOG = '''#!/bin/sh
 [ "$1" = move ] || exec "$TWINLOG_COMMAND" "$@"
-case $* in *--dry-run) ;; *)
+case $* in *--dry-run)
+  flock "$TWINLOG_SYSROOT/run/twinlog-slog0.lock" sh -c \\
+    'while [ -e "$TWINLOG_SYSROOT/slow" ]; do sleep 0.1; done' ;;
+*)
   touch "$TWINLOG_SYSROOT/held"
   while [ -e "$TWINLOG_SYSROOT/hold" ]; do sleep 0.1; done ;;
 esac
@@ -57,6 +63,33 @@ def shows_writes(page, node):
     page.find('#rate .curve')
 
 
+def shows_one_zone(page):
+    """The headline and the events have the browser's."""
+    now = datetime.datetime.now(zoneinfo.ZoneInfo(cockpit.ZONE))
+    recent = [f'{now - datetime.timedelta(minutes=ago):%H:%M}'
+              for ago in range(10)]
+    for selector in ('#headline', '#events time', '#history time'):
+        page.shows(selector, ':')
+        shown = re.search(r'\d\d:\d\d', page.text(selector))[0]
+        check(shown in recent, f'{selector} has {shown} at {now}')
+    page.shows('#zone', f'UTC{now.isoformat()[-6:]}')
+
+
+def agrees(page, machine):
+    """The only banner is the headline of twinlog status."""
+    def same():
+        status = pair.run(['twinlog', 'status', '--all', '--json'],
+                          env=machine.environment() | {'TZ': cockpit.ZONE})
+        top = json.loads(status.stdout)[0]['headline']
+        action = top['action-text']
+        return page.text('#headline') == (
+            f'{top["text"]} Status: {top["status-text"]}'
+            + (action and f' Action: {action}')) and page.text(
+                '#headline code') == (action.partition('run: ')[2] or None)
+    pair.wait_for(same, 'the page has the headline', WAIT, 0.5)
+    equal(page.text('main .notice:not(#headline, #stale)'), None, 'a banner')
+
+
 def ask_to_move(page):
     """With the keyboard.  A slow status disables the button for a while."""
     def is_open():
@@ -67,7 +100,11 @@ def ask_to_move(page):
 
 def moves(page, site):
     """From b to a.  The move outlives the page."""
+    slow = site.b.write('slow', '')
     ask_to_move(page)
+    page.shows('#takeover', 'is in progress')  # no reason for another dry run
+    os.unlink(slow)
+    page.shows('body', 'checks have passed', 'machine would take over b serves')
     page.shows('dialog', 'Move slog0 to a?', 'checks have passed', 'tank',
                'nothing was changed')
     page.screenshot('move')
@@ -105,9 +142,7 @@ def test_failover():
         page.shows('#headline', 'tank: served by a')
         page.shows('#survival', 'The data would survive',
                    b.node.get('survival-text'))
-        page.shows('#takeover', 'machine would take over a serves',
-                   'it would serve pool tank')
-        page.shows('#both', 'up to 1 s of writes', 'in sync on b and a')
+        page.shows('#takeover', 'machine would take over a serves')
         version = b.node.get('version')
         page.shows('#pair', f'Versions b {version}, a {version}')
         page.find('#ask-to-move:disabled')
@@ -116,18 +151,19 @@ def test_failover():
                 a.service('address', 'up'):
             page.shows('#service', 'Up NFS', 'Down: nfsd has no threads')
             page.shows('#headline.danger', 'tank: NOT SERVED by a since',
-                       'nfsd has no threads', 'Action: twinlog retries',
-                       'twinlog-nfs@slog0')
+                       'nfsd has no threads')
+            agrees(page, b)
             page.screenshot('standby')
 
         a.write('fail-offline', '')
         b.program('twinlog', 'write-through', 'slog0', 'on', expect=pair.FAILED)
-        page.shows('#write-through', 'is refused', 'cannot offline')
+        page.shows('#pair', 'Write-through refused')
+        agrees(page, b)
         (a.root / 'fail-offline').unlink()
         b.program('twinlog', 'write-through', 'slog0', 'on')
-        page.shows('#write-through', 'is on', 'requested on b')
+        page.shows('#pair', 'Write-through on')
         page.shows('#survival', 'would survive', "on the pool's disks")
-        page.shows('#both', 'no write would be lost')
+        agrees(page, b)
         page.screenshot('write-through')
         b.program('twinlog', 'write-through', 'slog0', 'off')
 
@@ -142,7 +178,7 @@ def test_failover():
         page.shows('#service', 'Pool tank Online Unknown')
         page.shows('#survival', 'not redundant', 'b has the only copy')
         page.shows('#takeover', 'would not take over', 'are not connected')
-        check('would serve' not in page.text('#takeover'), 'a promise')
+        check('check the' not in page.text('#takeover'), 'a second action')
         page.shows('#pair', f'Versions b {version}, a unknown')
         page.shows('#events', 'import')
         b.log_event(MARKUP)
@@ -150,7 +186,9 @@ def test_failover():
                    'the agent has started a', 'its latest are missing')
         shows_writes(page, b.node)
         page.screenshot('taken-over')
-        page.shows('#headline', 'served by b, WITHOUT A STANDBY', 'boot a')
+        page.shows('#headline', 'served by b, WITHOUT A STANDBY')
+        agrees(page, b)
+        shows_one_zone(page)
         page.shows('#obstacle', 'The peer is not connected')
         page.find('#ask-to-move:disabled')
 
@@ -159,9 +197,15 @@ def test_failover():
         ask_to_move(page)
         page.shows('dialog', 'not possible now', 'twinlog-pools')
         page.find('#confirm:disabled')
+        a.follow()
+        site.settle(b)
+        page.shows('dialog', 'checks have passed')
+        a.power_cut()
+        page.shows('dialog', 'not possible now', 'The peer is not connected')
+        page.find('#confirm:disabled')
         page.find('#close').click()
 
-        a.follow()
+        a.boot()
         site.settle(b)
         page.shows('#takeover', 'machine would take over b serves')
         page.shows('#spool', 'b In sync', 'a In sync')
@@ -169,6 +213,9 @@ def test_failover():
         page.open(session)
         page.shows('#own', 'b Secondary UpToDate')
         page.shows('#events', 'done, in')
+        page.find('#events a').click()
+        page.enter('system/logs')
+        page.shows('#journal-box', 'done, in', 'nbdkit', 'twinlog-pools')
 
 
 def fits(page, name):
@@ -185,35 +232,15 @@ def fits(page, name):
 def shows_edited(page, machine, node):
     """A status that these nodes cannot produce."""
     status = node.status()
-    status['takeover-verdict'] = 'ready'
-    status['spool']['state'] = 'follows'
-    status['parameters'].update({'serve-address': '192.0.2.10/24 eth0',
-                                 'serve-nfs': '/tank/nfs', 'spool-lag': 0})
     status['history'] = [{
         'seconds-ago': 5, 'seconds': 5, 'writes': 1, 'bytes-written': 512,
         'p50': 59, 'p99': 150000, 'write-waits-us': {}}]
     (machine.root / 'status').write_text(json.dumps([status]))
     machine.twinlog(f'cat {machine.root}/status')
-    page.shows('#takeover', 'it would serve address 192.0.2.10, NFS')
-    page.shows('#both', 'the spool has every write', 'in sync on a;')
+    page.shows('#latency', '150 ms')
     equal(page.text('#latency .scale'), '1 s 100 ms 10 ms 1 ms 100 µs 10 µs',
           'the latency axis')
     page.screenshot('edited')
-
-    for change in (
-            {'survival-verdict': None},
-            {'survival-verdict': 'no', 'survival-reason': 'split-brain'}):
-        (machine.root / 'status').write_text(json.dumps([status | change]))
-        page.shows('#both', 'the loss is unknown')
-
-
-def shows_spool_in_ram(page, machine):
-    ram = spooled.make(volume='ram', deadline=60)
-    ram.a.parameters['spool'] = f'{pair.make_directory("/dev/shm")}/spool'
-    spooled.catch_up(machine.add(ram).create())
-    page.find('nav a').click()
-    page.find('#volume-ram a').click()
-    page.shows('#both', 'data may be lost', 'the spool of a is in RAM')
 
 
 def goes_stale(page, machine):
@@ -222,7 +249,6 @@ def goes_stale(page, machine):
     page.shows('#stale', 'out of date')
     page.shows('#headline', 'unknown whether the clients are served')
     page.shows('#survival', 'unknown')
-    page.shows('#both', 'unknown')
     page.find('#ask-to-move:disabled')
     page.screenshot('stale')
     machine.twinlog(f'echo "{MARKUP}" >&2; exit 1')
@@ -274,10 +300,10 @@ def test_volumes():
             + b'\xff bytes\nof another nbdkit\ntwinlog: slow: the last\n')
 
         page.shows('#volume-well', 'well: primary a')
-        page.shows('#volume-well', 'Primary b: Connected Yes Off', 'attention')
+        page.shows('#volume-well', 'Primary b: Connected Yes Off')
         page.shows('#volume-slow', 'b: Resyncing', 'No Off')
-        page.shows('#volume-stopped', 'No status', 'is nbdkit running?')
-        page.shows('#volume-hung', 'No status')
+        page.shows('#volume-stopped', 'unknown')
+        page.shows('#volume-hung', 'unknown')
         page.shows('#events', MARKUP, 'bytes', 'the last')
         check('another nbdkit' not in page.text('#events'), 'a foreign event')
         page.screenshot('list')
@@ -285,7 +311,6 @@ def test_volumes():
 
         page.find('#volume-slow a').send_keys(Keys.ENTER)
         page.shows('#pair', 'Resync to b', 'MiB left')
-        page.shows('#both', 'data may be lost', 'no spool is in sync')
         done = page.script('return document.querySelector("progress").value')
         check(25 <= done <= slow.a.get('percent-in-sync'), f'progress: {done}')
         check(MARKUP not in page.text('#events'), 'an event of another volume')
@@ -293,11 +318,10 @@ def test_volumes():
         page.screenshot('resync-dark')
         page.set_style('light')
         shows_spool(page, machine)
-        shows_spool_in_ram(page, machine)
 
         page.find('nav a').click()
         page.find('#volume-well a').click()
-        page.shows('#trouble', well.a.get('trouble'), 'cannot connect after')
+        page.shows('#headline code', 'twinlog failover well')
         page.shows('#pair', 'TLS, no RDMA', 'Valid until')
         page.shows('#spool', well.a.parameters['spool'])
         fits(page, 'volume')
@@ -312,6 +336,65 @@ def test_volumes():
         page.check_console()
 
 
+def switch_access(page, password=None):
+    """On with a PASSWORD, and otherwise off."""
+    page.enter()
+    page.find('#super-user-indicator button').click()
+    if password:
+        page.find('#switch-to-admin-access-password').send_keys(password)
+    page.find('[role=dialog] footer button').click()
+    page.shows('#super-user-indicator',
+               'Administrative access' if password else 'Limited access')
+    page.enter('twinlog')
+
+
+def is_limited(page):
+    page.shows('#limited', 'needs administrative access', 'status-group=')
+    equal(page.text('main button:enabled'), None, 'a control')
+
+
+def test_login():
+    """By cockpit-session, PAM and sudo, with users of a namespace."""
+    with cockpit.cockpit_files('sudo') as files:
+        machine, page = cockpit.Machine(files), cockpit.Browser()
+        both = machine.add(pair.Pair(status_group=4242, deadline=60)).create()
+        os.chmod(machine.root, 0o755)
+        for directory in Path(both.a.control).parents[:2]:
+            directory.chmod(directory.stat().st_mode | 0o011)
+        machine.log.write_text('twinlog: slog0: a line of the node\n')
+
+        page.open(machine.session, 'admin')
+        is_limited(page)
+        page.shows('#headline', 'unknown', 'Permission denied')
+        equal(page.text('#events, #history, main a'), None, 'a part in vain')
+        page.screenshot('limited')
+        switch_access(page, 'admin')
+        page.shows('#headline', 'slog0: primary a')
+        page.shows('#events', 'a line of the node')
+        page.shows('#history', 'the journal has no events')
+        equal(page.text('#limited'), None, 'the notice')
+        page.screenshot('administrator')
+        ask_to_move(page)
+        page.find('#confirm:enabled').click()
+        page.shows('dialog', 'has finished')
+        equal(both.b.get('role'), 'Primary', 'the role of the peer')
+        page.find('#close').click()
+        both.b.twinlog('switchover', expect=pair.DONE)
+        page.find('#ask-to-move:enabled')
+        switch_access(page)
+        page.shows('#headline', 'Permission denied')
+        is_limited(page)
+
+        page.driver.delete_all_cookies()
+        page.open(machine.session, 'reader')
+        page.shows('#headline', 'slog0: primary a')
+        page.shows('#events', 'a line of the node')
+        page.shows('#obstacle', 'needs administrative access')
+        is_limited(page)
+        page.screenshot('reader')
+        page.check_console()
+
+
 if __name__ == '__main__':
     spool_faults.preload()
-    pair.main(test_failover, test_volumes)
+    pair.main(test_failover, test_volumes, test_login)

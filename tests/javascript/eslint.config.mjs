@@ -4,7 +4,7 @@ import globals from 'globals';
 
 export default [js.configs.recommended, {
   languageOptions: {
-    ecmaVersion: 2019,
+    ecmaVersion: 2020,
     globals: {...globals.browser, cockpit: 'readonly'},
   },
   plugins: {'@stylistic': stylistic},

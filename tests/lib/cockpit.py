@@ -1,6 +1,6 @@
 """Cockpit with our page, and a headless Chromium that shows it.
 
-The session has no login, so everything runs in a network namespace of the test.
+Most sessions have no login, so everything runs in a network namespace.
 From the environment: TWINLOG_SCREENSHOTS, a directory for pictures of the page.
 """
 
@@ -13,12 +13,14 @@ import subprocess
 from pathlib import Path
 
 from selenium import webdriver
+from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 
 from lib import pair, unpacked
 
 CLONE_NEWNET = 0x40000000
 WAIT = 30  # seconds
+ZONE = 'America/St_Johns'  # the browser's, which is hardly the machine's
 SESSION = os.path.join(os.path.dirname(__file__), 'cockpit-session')
 WEBSOCKET = '''GET /cockpit/socket HTTP/1.1
 Host: 127.0.0.1:{port}
@@ -33,12 +35,13 @@ Sec-WebSocket-Version: 13
 
 
 @contextlib.contextmanager
-def cockpit_files():
-    """Unpack Cockpit, install the page, and leave the machine's network."""
+def cockpit_files(*more):
+    """Unpack Cockpit and MORE packages, install the page, and leave the
+    machine's network."""
     pair.requires_root()
     for program in ('chromedriver', 'cockpit-bridge', 'journalctl'):
         pair.requires_program(program)
-    files = unpacked.unpack('cockpit-ws', 'cockpit-system')
+    files = unpacked.unpack('cockpit-ws', 'cockpit-system', *more)
     pair.run(['meson', 'install', '-C', pair.BUILD, '--no-rebuild', '--tags',
               'cockpit', '--destdir', files], check=True)
     libc = ctypes.CDLL(None)
@@ -103,7 +106,8 @@ class Session(Server):
             word for program, path in logs.items()
             for word in (program.replace('_', '-'), path))], port,
             {**environment, 'XDG_DATA_DIRS': shared})
-        self.keeper = keep_session(port)
+        if not os.path.exists(f'{files}/usr/bin/sudo'):
+            self.keeper = keep_session(port)
 
 
 class GuestSession(Server):
@@ -130,6 +134,14 @@ class Machine:
         self.log = self.root / 'log'
         self.log.touch()
         self.twinlog(f'exec {pair.TWINLOG} "$@"')
+        # A login has the stock environment, and its user may be unable to
+        # enter the checkout.
+        local = Path(files, 'usr/local/bin')
+        local.mkdir()
+        copy = shutil.copy(pair.TWINLOG, f'{files}/twinlog')
+        (local / 'twinlog').write_text(
+            f'#!/bin/sh\nTWINLOG_SYSROOT={self.root} exec {copy} "$@"\n')
+        (local / 'twinlog').chmod(0o755)
         self.session = Session(files, {
             'PATH': f'{self.root}/bin:{os.defpath}', 'TMPDIR': self.root,
             'TWINLOG_SYSROOT': self.root}, nbdkit=self.log)
@@ -152,7 +164,8 @@ class Browser:
         port = pair.free_port()
         server = Server('chromedriver', [
             'unshare', '--pid', '--fork', '--kill-child', '--mount-proc',
-            'chromedriver', f'--port={port}'], port, {'PATH': os.defpath})
+            'chromedriver', f'--port={port}'], port,
+            {'PATH': os.defpath, 'TZ': ZONE})
         options = webdriver.ChromeOptions()
         options.binary_location = shutil.which('chromium')
         options.ignore_local_proxy_environment_variables()
@@ -168,11 +181,21 @@ class Browser:
     def resize(self, width, height):
         self.driver.set_window_size(width, height)
 
-    def open(self, cockpit):
+    def open(self, cockpit, user=None):
         """Go to our page by Cockpit's menu entry."""
         self.driver.get(f'{cockpit.url}/twinlog')
-        self.driver.switch_to.frame(self.find('iframe[name$="/twinlog"]'))
+        if user:
+            self.shows('#login-button', 'Log in')
+            self.find('#login-user-input').send_keys(user)
+            self.find('#login-password-input').send_keys(user, Keys.ENTER)
+        self.enter('twinlog')
         self.find('#top')
+
+    def enter(self, name=None):
+        """That page of Cockpit, or the frame around all."""
+        self.driver.switch_to.default_content()
+        if name:
+            self.driver.switch_to.frame(self.find(f'iframe[name$="/{name}"]'))
 
     def close(self):
         self.driver.get('about:blank')
