@@ -217,6 +217,12 @@ def test_failover():
         page.enter('system/logs')
         page.shows('#journal-box', 'done, in', 'nbdkit', 'twinlog-pools')
 
+        page.open(session)
+        b.node.kill()
+        page.shows('#headline', 'tank: UNKNOWN', 'Action: restart nothing')
+        check(b.node.control not in page.text('#headline'), 'the socket')
+        page.screenshot('dead')
+
 
 def fits(page, name):
     """In a narrow window nothing needs a horizontal scroll bar."""
@@ -302,8 +308,8 @@ def test_volumes():
         page.shows('#volume-well', 'well: primary a')
         page.shows('#volume-well', 'Primary b: Connected Yes Off')
         page.shows('#volume-slow', 'b: Resyncing', 'No Off')
-        page.shows('#volume-stopped', 'unknown')
-        page.shows('#volume-hung', 'unknown')
+        page.shows('#volume-stopped', 'stopped: UNKNOWN')
+        page.shows('#volume-hung', 'hung: UNKNOWN')
         page.shows('#events', MARKUP, 'bytes', 'the last')
         check('another nbdkit' not in page.text('#events'), 'a foreign event')
         page.screenshot('list')
