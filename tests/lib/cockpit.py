@@ -13,7 +13,6 @@ import subprocess
 from pathlib import Path
 
 from selenium import webdriver
-from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 
 from lib import pair, unpacked
@@ -185,11 +184,22 @@ class Browser:
         """Go to our page by Cockpit's menu entry."""
         self.driver.get(f'{cockpit.url}/twinlog')
         if user:
-            self.shows('#login-button', 'Log in')
-            self.find('#login-user-input').send_keys(user)
-            self.find('#login-password-input').send_keys(user, Keys.ENTER)
+            pair.wait_for(lambda: self.log_in(user), 'the login', WAIT, 0.5)
         self.enter('twinlog')
         self.find('#top')
+
+    def log_in(self, user):
+        """True if that is done.  Cockpit asks again if a slow browser has
+        not opened its WebSocket in time."""
+        return self.script('''
+            const field = name => document.getElementById(`login-${name}`);
+            if (field('button')?.offsetParent && !field('button').disabled) {
+              field('user-input').value = arguments[0];
+              field('password-input').value = arguments[0];
+              field('button').click();
+            }
+            return !!document.querySelector('iframe[name$="/twinlog"]')
+            ''', user)
 
     def enter(self, name=None):
         """That page of Cockpit, or the frame around all."""
