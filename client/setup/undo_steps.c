@@ -270,7 +270,7 @@ forget (const struct setup_job *job)
                 ".txg{,.new}");
   setup_delete (host_path ("/run/twinlog-%s.", volume),
                 "{settings,write-through,held,registering,stopped,disturbed,"
-                "failed,serial.[0-9]*}");
+                "failed,required,serial.[0-9]*}");
   setup_move_mount_list (job, true);
   if (job->facts.file)
     setup_delete (job->parameters.config.state,

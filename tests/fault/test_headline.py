@@ -113,10 +113,12 @@ def test_faults():
     site.pair.create()
     for machine in site.nodes:
         machine.follow()
-    action = becomes(b, 'in-part', 'SERVED IN PART by a since TIME')
-    equal(action, 'on a, run: zfs mount -l tank/locked', 'the action')
+    action = 'on a, run: zfs load-key tank/locked'
+    wait_for(lambda: becomes(b, 'in-part', 'SERVED IN PART by a since TIME')
+             == action, action, WAIT)
     mailed(site, 'SERVED IN PART', action)
     follow(a, action)
+    a.says('all datasets of pool tank are served now')
     mounts.zfs(a, 'set keystatus=- keylocation=none tank/locked')
     a.verdict()
     is_healthy(site, a)

@@ -295,15 +295,16 @@ def test_command():
 
 def test_services():
     site = prepared(serve_address='192.0.2.10/24 nosuch0',
-                    serve_nfs='/nosuch/data/.nfs').start()
-    a = site.a
+                    serve_nfs='/nosuch/data/.nfs')
+    a = site.a.has_services()
+    site.start()
     mounts = 'rpool / zfs rw 0 0\ntank /nosuch zfs rw 0 0\n'
     a.write('proc/self/mounts', mounts + 'tank2/x /nosuch/data zfs rw 0 0\n')
     answer = verdict(a, 'not-ready', ['services@b', 'nfs-off-pool@a'],
-                     ['services@a', 'service-down@a'])
+                     ['services@a'])
     contains(answer['text'], ['no interface nosuch0'], 'the text')
     a.write('proc/self/mounts', mounts + 'tank2/x /nosuch/dat zfs rw 0 0\n')
-    verdict(a, 'not-ready', ['services@b'], ['services@a', 'service-down@a'])
+    verdict(a, 'not-ready', ['services@b'], ['services@a'])
 
 
 def test_parameters():

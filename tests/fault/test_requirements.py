@@ -244,9 +244,11 @@ def test_mounts():
 
 
 def test_nfs_server():
-    a, b = prepared(serve_address='192.0.2.10/24 nosuch0',
-                    serve_nfs='/tank/state/nfs').start().nodes
-    warnings = ['services@a', 'service-down@a']
+    site = prepared(serve_address='192.0.2.10/24 nosuch0',
+                    serve_nfs='/tank/state/nfs')
+    site.a.has_services()
+    a, b = site.start().nodes
+    warnings = ['services@a']
     has_datasets(a, dataset('tank/data', 'on'),
                  dataset('tank/state', canmount='noauto'))
     a.write('tank/data/file', '')

@@ -167,9 +167,9 @@ class Machine:
                        f'exit status of {name} {words}, {result.stderr}')
         return result.stdout + result.stderr
 
-    @contextlib.contextmanager
-    def service(self, name, state, detail='', time=2 ** 60):
-        """The keeper of 'address' or 'nfs' reports STATE, at TIME."""
+    def keeper(self, name, state, detail='', time=2 ** 60):
+        """The keeper of 'address' or 'nfs' reports STATE, at TIME, for as long
+        as the returned file exists."""
         self.write(f'run/twinlog-slog0.{name}-health',
                    f'format=1\ntime={time}\nstate={state}\ndetail={detail}\n')
         if name == 'nfs':
@@ -178,8 +178,19 @@ class Machine:
             mark.symlink_to('slog0')
         else:
             mark = Path(self.write('run/twinlog-slog0.address', ''))
+        return mark
+
+    @contextlib.contextmanager
+    def service(self, *report, **more):
+        mark = self.keeper(*report, **more)
         yield
         mark.unlink(missing_ok=True)
+
+    def has_services(self):
+        """Otherwise the agent starts the configured ones again and again."""
+        for name in ('address', 'nfs'):
+            self.keeper(name, 'up')
+        return self
 
     # ---- Power ----
 

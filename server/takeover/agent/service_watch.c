@@ -49,6 +49,9 @@ add_findings (const struct watcher *w, struct report_draft *draft)
       report_found (draft, TL_FINDING_SERVICE_DOWN,
                     "it keeps failing; see journalctl -u twinlog-%s@%s", name,
                     volume);
+    else if (state == TL_SERVICE_STOPPED)
+      report_found (draft, TL_FINDING_SERVICE_DOWN, "twinlog-%s@%s is stopped",
+                    name, volume);
     else if (state == TL_SERVICE_UNKNOWN)
       report_found (draft, TL_FINDING_SERVICE_DOWN,
                     "twinlog-%s@%s does not report; restart it if this lasts",
