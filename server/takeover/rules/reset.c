@@ -109,7 +109,9 @@ must_ask (const struct tl_takeover *t, struct signs signs)
          (!peer_serves (&t->node) || signs.has_pool);
 }
 
-/* The peer cannot see that a Primary is fenced, so that one gives way. */
+/* The peer cannot see that a Primary is fenced, and may see nothing of a volume
+ * whose nodes are not connected.  Such a machine gives way.
+ */
 static struct tl_decision
 without_choice (const struct tl_takeover *t, struct signs signs,
                 enum tl_reason why)
@@ -124,7 +126,7 @@ without_choice (const struct tl_takeover *t, struct signs signs,
       t->node.connected)
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
   if (yields || signs.ousted_first ||
-      (signs.ousted && t->node.role == TL_PRIMARY))
+      (signs.ousted && (t->node.role == TL_PRIMARY || !t->node.connected)))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
   if (asks && (signs.announced || !is_confirmed (t)))
     return decide (TL_STEP_ANNOUNCE_RESET, why);

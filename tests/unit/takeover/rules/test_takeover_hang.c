@@ -201,6 +201,10 @@ START_TEST (fenced_machine_needs_no_verdict)
   because (ANNOUNCE_RESET, FENCED);
   t.peer.age = 5 * SECOND;
   because (RESET, FENCED);
+  t.node.connected = false; /* the peer's node may have died with the reports */
+  t.node.spool_in_sync = true;
+  because (WAIT, PEER_MAY_RESET);
+  t.node = secondary_of_two ();
   other.rival.first = true;
   because (WAIT, PEER_MAY_RESET);
   other.role = TL_SECONDARY;
