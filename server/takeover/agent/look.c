@@ -2,8 +2,7 @@
 #include "agent/watcher.h"
 
 /* Milliseconds. */
-#define KEYS_QUIET 10000  /* between two looks at a healthy pair's disks */
-#define KEY_TRUSTED 60000 /* an iSCSI session may have been replaced since */
+#define KEYS_QUIET 10000 /* between two looks at a healthy pair's disks */
 
 /* *SINCE is when the condition began to hold, or 0. */
 static void

@@ -1,5 +1,6 @@
 /* The shared disks. */
 #include "machine/here.h"
+#include "machine/disks/beside.h"
 #include "machine/disks/leftover.h"
 
 #include <sys/prctl.h>
@@ -8,6 +9,12 @@ void
 machine_scan (bool reread, int64_t limit, struct scan *scan)
 {
   scan_disks (here.options.search, reread, limit, scan);
+}
+
+void
+machine_scan_beside (const char *partitions, struct scan *scan)
+{
+  scan_beside (partitions, scan);
 }
 
 void

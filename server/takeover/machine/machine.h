@@ -248,6 +248,9 @@ void machine_unlink_partitions (void);
 void machine_scan (bool reread, int64_t limit, struct scan *scan);
 void machine_probe_disks (struct labelled *pool, int64_t limit);
 
+/* Only the disks that have these PARTITIONS, with blanks between them. */
+void machine_scan_beside (const char *partitions, struct scan *scan);
+
 /* ZFS cannot open DISK until this process has ended, which now outlives its
  * parent.  False with errno, as when ZFS has the disk open.
  */

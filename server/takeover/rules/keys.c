@@ -98,6 +98,15 @@ takeover_key_step (const struct tl_takeover *t, unsigned p)
                                                   : TL_STEP_NOTHING;
 }
 
+/* The agent has not followed such a pool, which may be here under any name. */
+bool
+tl_takeover_lacks_arbiter_key (const struct tl_takeover *t, unsigned p)
+{
+  return t->host.imports.complete &&
+         !find_import (&t->host.imports, t->pools[p].guid) &&
+         takeover_needs (t, TL_STEP_GIVE_BACK, p);
+}
+
 /* ---- F5: the serving machine ---- */
 
 static bool

@@ -125,6 +125,12 @@ bool tl_takeover_fences_nobody (const struct tl_takeover *takeover,
  */
 bool tl_takeover_keeps_disks (const struct tl_takeover *takeover);
 
+/* F5: must this machine register on pool P, which holds the arbiter, and which
+ * the volume does not name?
+ */
+bool tl_takeover_lacks_arbiter_key (const struct tl_takeover *takeover,
+                                    unsigned p);
+
 /* F9: does the peer still hold this disk?  Must any be fenced again? */
 bool tl_takeover_was_missed (const struct tl_leaf *leaf);
 bool tl_takeover_would_refence (const struct tl_takeover *takeover);

@@ -79,24 +79,6 @@ fetch (struct sim *sim, struct machine *machine, unsigned p)
                                     .n_pools = 1});
 }
 
-/* No agent looks after the disks of a pool that has left the volume. */
-static void
-clear_reservations (struct sim *sim, unsigned p)
-{
-  struct pool *pool = &sim->machines.pools[p];
-
-  for (unsigned m = 0; m < NODES; m++)
-    if (machine_has_pool (sim, &sim->machines.of[m]) ||
-        (node_primary (sim, &sim->nodes[m]) &&
-         machines_reach_arbiter (sim, (int)m, true)) ||
-        !units_are_idle (&sim->machines.of[m]))
-      return;
-  for (unsigned d = 0; d < pool->n; d++)
-    if (pool->disks[d].holder != NO_HOLDER)
-      shelf_command (sim, &pool->disks[d], pool->disks[d].holder,
-                     RESERVATION_CLEAR, NULL);
-}
-
 static void
 set_up (struct sim *sim, struct machine *machine, unsigned p)
 {
@@ -160,7 +142,6 @@ adopt_tick (struct sim *sim)
 
     if (all->pools[p].log == LOG_USED)
       continue;
-    clear_reservations (sim, p);
     machine = &all->of[rng_below (&sim->rng, NODES)];
     if (machine_runs (sim, machine) &&
         (!machine->enabled || machine_peer (sim, machine)->enabled))

@@ -170,6 +170,8 @@ bool adopt_tick (struct sim *sim);
 /* mislead.c */
 void mislead (struct sim *sim, struct machine *machine);
 void mislead_repair (struct sim *sim);
+bool lose_log (struct sim *sim, struct machine *machine, unsigned p,
+               enum log_use how);
 
 /* decisions.c: the calling process stops the services, or the machine. */
 void decisions_check_stop (void);

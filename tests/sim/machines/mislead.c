@@ -2,7 +2,7 @@
 #include "machines.h"
 
 /* The operator takes a dead log out of a healthy pool. */
-static bool
+bool
 lose_log (struct sim *sim, struct machine *machine, unsigned p,
           enum log_use how)
 {

@@ -126,6 +126,18 @@ machine_scan (bool reread, int64_t limit, struct scan *scan)
 }
 
 void
+machine_scan_beside (const char *partitions, struct scan *scan)
+{
+  self.machine->condition.reads++;
+  process_work (SECOND / 8);
+  scan_pool (scan, 0);
+  for (struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
+    for (unsigned i = 0; i < l->n; i++)
+      l->leaves[i].found &=
+          l->disks[i].guid < FIRST_DISK + self.sim->machines.arbiter_disks;
+}
+
+void
 machine_probe_disks (struct labelled *pool, int64_t limit)
 {
   for (unsigned i = 0; i < pool->n; i++) {

@@ -54,6 +54,8 @@ config_in_force (const struct machines *all)
 
   config.watch_link = all->watch_link ? "eth0" : NULL;
   config.serve_address = all->addresses ? "192.0.2.10/24 eth0" : NULL;
+  config.arbiter_disks =
+      all->arbiter_disks && all->fence != TL_FENCE_OFF ? "/arbiter" : NULL;
   config.fence_command = all->fence == TL_FENCE_COMMAND ? "power off" : NULL;
   return &config;
 }

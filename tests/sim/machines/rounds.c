@@ -286,19 +286,6 @@ is_trapped (struct sim *sim)
   return false;
 }
 
-/* F8: a pool that leaves the volume right after a fence keeps its reservation.
- * No agent registers on its disks any more, and they may hold the arbiter.
- */
-static bool
-is_arbiter_abandoned (struct sim *sim)
-{
-  if (sim->machines.files || sim->machines.pools[0].log == LOG_USED ||
-      node_primary (sim, &sim->nodes[0]) || node_primary (sim, &sim->nodes[1]))
-    return false;
-  return !machines_reach_arbiter (sim, 0, true) ||
-         !machines_reach_arbiter (sim, 1, true);
-}
-
 static void
 settle (struct sim *sim)
 {
@@ -334,8 +321,7 @@ settle (struct sim *sim)
     rounds_end (sim, T_LEFT_TO_OPERATOR);
   else if (is_trapped (sim))
     rounds_end (sim, T_TRAPPED);
-  else if (is_arbiter_abandoned (sim) ||
-           live_lacks_evidence (sim, &all->of[0]) ||
+  else if (live_lacks_evidence (sim, &all->of[0]) ||
            live_lacks_evidence (sim, &all->of[1]))
     rounds_end (sim, T_NEEDS_OPERATOR);
   else

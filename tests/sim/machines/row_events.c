@@ -13,6 +13,20 @@ check_reserved (struct sim *sim)
     rounds_violate (sim, "F8: a handover releases a disk");
 }
 
+/* As after twinlog failover --pool, whose reservation no agent has noted. */
+static void
+crash_with_reservation (struct sim *sim, struct machine *machine)
+{
+  struct pool *pool = &sim->machines.pools[0];
+
+  for (struct shared_disk *d = pool->disks; d < pool->disks + pool->n; d++) {
+    shelf_command (sim, d, machine->index, RESERVATION_REGISTER, NULL);
+    shelf_command (sim, d, machine->index, RESERVATION_RESERVE, NULL);
+  }
+  machine_off (sim, machine, "crashes");
+  machine->held_off = true;
+}
+
 void
 row_tick (struct sim *sim)
 {
@@ -29,6 +43,8 @@ row_tick (struct sim *sim)
   if (all->row == DISKS_NOT_READY && time == 6 * DEADLINE &&
       rng_percent (&sim->rng, 50))
     units_kill_watcher (sim, &all->of[all->active]);
+  if (all->row == ARBITER_LEFT && time == 6 * DEADLINE)
+    crash_with_reservation (sim, &all->of[all->active]);
   /* F8: the fence outlasts a restart of the agent. */
   if (all->row == ACTIVE_STILL && all->of[all->active].still_until > sim->now &&
       !systems[all->active].watchdog_at && rounds_server (sim) == standby &&

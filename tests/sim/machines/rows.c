@@ -49,6 +49,7 @@ static const struct {
     [AGENTS_STOP] = {"both agents are stopped", NEITHER, 0, 0},
     [PROOF] = {"a proof of the fence", ACTIVE, 0, 0},
     [ONE_ARBITER_DISK] = {"one of three arbiter disks fails", ACTIVE, 0, 0},
+    [ARBITER_LEFT] = {"a crash leaves a former pool reserved", NEITHER, 0, 0},
     [SERVICE_DOWN] = {"NFS cannot be restored", STANDBY, 0, 0},
     [SERVICE_DIES] = {"NFS keeps dying", STANDBY, 0, 0},
     [BOTH_SERVICES] = {"NFS fails on both machines", STANDBY, 0, 0},
@@ -73,6 +74,8 @@ applies (const struct sim *sim, enum row row)
            all->arbiter_disks != 1 &&
            shelf_suffice (&all->pools[0],
                           all->of[all->active].imports[0].disks & ~1u);
+  if (row == ARBITER_LEFT)
+    return all->fence == TL_FENCE_RESERVATION && all->arbiter_disks;
   if (row == MOVE_HALF)
     return all->pools[0].n == 2 && all->of[all->active].imports[0].disks == 3;
   if (row == ONE_ARBITER_DISK)
@@ -136,7 +139,8 @@ row_begin (struct sim *sim)
 
   if (rng_percent (&sim->rng, 10)) /* these rows have the most races */
     row = rng_percent (&sim->rng, 60) ? AGENTS_STOP : MOVE_SLOW;
-  if (all->fence == TL_FENCE_OFF || !applies (sim, row))
+  if (all->fence == TL_FENCE_OFF || !applies (sim, row) ||
+      (row == ARBITER_LEFT && !lose_log (sim, active, 0, LOG_REMOVED)))
     return false;
   TRACE (sim, "---- %s; %s is active ----", rows[row].name, active->name);
   all->row = row;
@@ -160,6 +164,9 @@ row_begin (struct sim *sim)
     break;
   case DISKS_NOT_READY:
     active->locked_until = until;
+    systems[active->index].inspections++;
+    break;
+  case ARBITER_LEFT:
     systems[active->index].inspections++;
     break;
   case DISK_RETURNS:
@@ -266,6 +273,8 @@ has_ended_well (struct sim *sim, const struct machine *active)
     return active->reason == TL_BECAUSE_STOPPED;
   case DISK_RETURNS:
     return all->pools[0].disks[0].holder == !active->index;
+  case ARBITER_LEFT:
+    return node_primary (sim, node_of (sim, machine_peer (sim, active)));
   case MOVE_NAMESAKE:
     return !reports_say_ready (sim, active);
   case MOVE_NOT_READY:

@@ -1,7 +1,7 @@
 /* The part of an inspection that concerns the pools and their disks. */
 #include "machine/inspect/inspect.h"
 #include "machine/inspect/acks.h"
-#include "lib/block.h"
+#include "machine/disks/beside.h"
 #include "lib/cleanup.h"
 #include "lib/clock.h"
 
@@ -287,32 +287,6 @@ inspect_pools (struct subject *m, struct inspection *into)
 
 /* ---- A1 ---- */
 
-/* The labels on the other partitions of the disk that has the partition PATH.
- */
-static void
-scan_neighbours (const char *path, struct scan *scan)
-{
-  char *search = NULL, node[DISK_PATH_SIZE];
-  struct blocks partitions;
-  struct block block;
-  size_t size;
-  FILE *list;
-
-  if (!block_find (path, &block))
-    return;
-  partitions = block_partitions (block_whole (block));
-  list = allocated (open_memstream (&search, &size));
-  for (unsigned i = 0; i < partitions.n; i++) {
-    block_node (partitions.at[i], node, sizeof node);
-    fprintf (list, "%s ", node);
-  }
-  fclose (list);
-  if (size > 0)
-    scan_disks (search, false, SCAN_LIMIT, scan);
-  free (partitions.at);
-  free (search);
-}
-
 void
 inspect_arbiter_place (const struct subject *m,
                        const struct tl_agent_report *other,
@@ -323,7 +297,7 @@ inspect_arbiter_place (const struct subject *m,
   for (char *rest = disks, *path; (path = strsep (&rest, " "));) {
     AUTO (scan_clear) struct scan scan = {0};
 
-    scan_neighbours (path, &scan);
+    scan_beside (path, &scan);
     for (unsigned k = 0; k < scan.n; k++)
       for (unsigned p = 0; p < other->n_pools; p++)
         if (other->pools[p].guid == scan.pools[k].guid)

@@ -97,6 +97,26 @@ START_TEST (never_registers_with_the_pool)
 }
 END_TEST
 
+START_TEST (arbiter_on_another_pool)
+{
+  watch (secondary_of_two (), TL_POOL_AWAY);
+  t.node.arbiter_fails = true;
+  t.host.imports = (struct tl_imports){.complete = true};
+  ck_assert (tl_takeover_lacks_arbiter_key (&t, 0));
+  t.host.imports.complete = false;
+  ck_assert (!tl_takeover_lacks_arbiter_key (&t, 0));
+  t.host.imports = (struct tl_imports){
+      .complete = true, .n = 1, .pools = {{.guid = pools[0].guid}}};
+  ck_assert (!tl_takeover_lacks_arbiter_key (&t, 0));
+  t.host.imports.n = 0;
+  pools[0].place = TL_POOL_IMPORTING;
+  ck_assert (!tl_takeover_lacks_arbiter_key (&t, 0));
+  pools[0].place = TL_POOL_AWAY;
+  set_keys (7, TL_HOLDER_STRANGER, false, false); /* another volume's fence */
+  ck_assert (!tl_takeover_lacks_arbiter_key (&t, 0));
+}
+END_TEST
+
 START_TEST (registers_first_after_a_handover)
 {
   watch (primary_of_two, TL_POOL_AWAY);
@@ -341,9 +361,9 @@ END_TEST
 
 UNIT_MAIN ("takeover_keys", standby_has_no_key, registers_for_the_arbiter,
            registers_before_the_swap, never_registers_with_the_pool,
-           registers_first_after_a_handover, failover_registers_first,
-           evicts_a_key_without_a_use, releases_what_fences_nobody,
-           import_by_hand, holds_only_when_admitted,
-           announces_only_in_a_healthy_pair, admits_without_a_pool,
-           admission_needs_evidence, release_needs_evidence,
-           keeps_disks_for_a_takeover)
+           arbiter_on_another_pool, registers_first_after_a_handover,
+           failover_registers_first, evicts_a_key_without_a_use,
+           releases_what_fences_nobody, import_by_hand,
+           holds_only_when_admitted, announces_only_in_a_healthy_pair,
+           admits_without_a_pool, admission_needs_evidence,
+           release_needs_evidence, keeps_disks_for_a_takeover)
