@@ -170,7 +170,7 @@ zfs_import (struct agent *a, struct tl_decision decision)
   }
   machine_unlock (lock);
   pool_look (a, p, false);
-  if (facts->place == TL_POOL_HERE && !a->options.follow)
+  if (facts->place == TL_POOL_HERE)
     pool_record_serial (&a->pools[p]);
   if (facts->place == TL_POOL_AWAY && facts->memory.imported_txg != txg)
     pool_store_txg (a, p, txg); /* the export is still the last */

@@ -112,6 +112,17 @@ check_service (struct sim *sim, const struct tl_takeover *t)
     sim_violate (sim, "W1: %s serves before the mark", self.machine->name);
 }
 
+/* T4: the attempt may hang in a suspended pool from now on, and the watcher may
+ * have seen nothing of the import.
+ */
+static void
+check_import_known (struct sim *sim, const struct tl_pool_facts *pool)
+{
+  if (sim->machines.phase == PHASE_ROW && pool->progress.usable &&
+      !machine_has_record (RECORD_SERIAL, pool->guid))
+    sim_violate (sim, "T4: %s does not record its import", self.machine->name);
+}
+
 static void
 count (struct sim *sim, struct tl_decision next)
 {
@@ -140,6 +151,9 @@ static void
 overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
           struct tl_decision next)
 {
+  if (process->decision.step == TL_STEP_IMPORT_FORCED && !t->task.dry_run &&
+      process->decision.pool < t->n_pools)
+    check_import_known (sim, &t->pools[process->decision.pool]);
   if (next.step != process->decision.step ||
       next.reason != process->decision.reason) {
     TRACE (sim, "%s: [%d] decides on step %d, %s (%s)", self.machine->name,
