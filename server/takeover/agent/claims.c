@@ -96,7 +96,7 @@ claims_load (struct watcher *w)
   struct pools_file file;
   bool exists = load (w->a, &file);
 
-  w->reset_at = file.reset_at;
+  w->reset_at = machine_has_record (RECORD_RESET, 0) ? 0 : file.reset_at;
   w->survey_stale = true; /* it has begun without these pools and spares */
   w->stored = exists ? strdup ("") : claims_format (w);
   pools_file_clear (&file);

@@ -17,6 +17,8 @@ write_record (struct agent *a, const void *input, void *result)
 {
   const struct record_input *in = input;
 
+  /* After a failure, a new agent only waits for an hour. */
+  (void)machine_store (RECORD_RESET, 0, "");
   return in->size > 0 && claims_write (a, in->text, in->repeated);
 }
 

@@ -18,7 +18,8 @@ machine_record_name (enum record record, uint64_t guid)
       [RECORD_DISTURBED] = "disturbed", [RECORD_STOPPED] = "stopped",
       [RECORD_FAILED] = "failed",       [RECORD_SERVED] = "served",
       [RECORD_LEAVING] = "leaving",     [RECORD_STARTED] = "started",
-      [RECORD_REPLAYS] = "replays",     [RECORD_MAINTENANCE] = "maintenance"};
+      [RECORD_REPLAYS] = "replays",     [RECORD_MAINTENANCE] = "maintenance",
+      [RECORD_RESET] = "reset"};
   const char *volume = here.options.volume;
 
   if (record == RECORD_TXG)

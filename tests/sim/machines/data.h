@@ -157,7 +157,7 @@ struct machine {
   uint64_t inspection_stalls_until; /* a storm's fault, which may outlast it */
   uint64_t typo_until;              /* the node's file has a mistake */
   uint64_t reset_at;                /* by T4, on the wall clock; NEVER */
-  uint64_t reset_begun_at;          /* ... by an agent that died before it */
+  uint64_t reset_on_disk;           /* ... by the record at the last boot */
   uint64_t self_reset_at;           /* for any reason and volume; 0: never */
   uint64_t locked_until;            /* an export needs a typed passphrase */
   uint64_t ailing_at; /* when one of its pools last lacked its disks */

@@ -35,6 +35,7 @@ boot (struct sim *sim, struct machine *machine)
   TRACE (sim, "%s: boots", machine->name);
   machine->on = true;
   machine->booted_at = sim->now;
+  machine->reset_on_disk = recorded_reset (machine);
   machine->boots++;
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     late_end (sim, machine, p);

@@ -167,6 +167,9 @@ struct import *imported (const char *name);
 void adopt_reset (struct sim *sim);
 bool adopt_tick (struct sim *sim);
 
+/* op_host.c: the time on the wall clock, or NEVER. */
+uint64_t recorded_reset (const struct machine *machine);
+
 /* mislead.c */
 void mislead (struct sim *sim, struct machine *machine);
 void mislead_repair (struct sim *sim);

@@ -49,6 +49,16 @@ machine_calendar (void)
 }
 
 uint64_t
+recorded_reset (const struct machine *machine)
+{
+  json_auto_t *record =
+      json_loads (systems[machine->index].records[RECORD_POOLS][0], 0, NULL);
+  json_int_t time = json_integer_value (json_object_get (record, "reset"));
+
+  return time ? (uint64_t)(time - EPOCH) * SECOND : NEVER;
+}
+
+uint64_t
 machine_random (void)
 {
   return rng_next (&self.sim->rng) | 1;
@@ -100,11 +110,7 @@ machine_prepare_reset (const char *reason)
 static bool
 is_recorded (const struct process *process)
 {
-  const json_t *record =
-      json_loads (self.system->records[RECORD_POOLS][0], 0, NULL);
-
-  return json_integer_value (json_object_get (record, "reset")) ==
-         EPOCH + (int64_t)(process->calendar / SECOND);
+  return recorded_reset (self.machine) == process->calendar / SECOND * SECOND;
 }
 
 void

@@ -45,6 +45,10 @@ row_tick (struct sim *sim)
     units_kill_watcher (sim, &all->of[all->active]);
   if (all->row == ARBITER_LEFT && time == 6 * DEADLINE)
     crash_with_reservation (sim, &all->of[all->active]);
+  if (all->row == RESET_NO_AGENT && all->cue == 1) {
+    all->cue++;
+    units_kill_watcher (sim, &all->of[all->active]);
+  }
   /* F8: the fence outlasts a restart of the agent. */
   if (all->row == ACTIVE_STILL && all->of[all->active].still_until > sim->now &&
       !systems[all->active].watchdog_at && rounds_server (sim) == standby &&
@@ -68,7 +72,7 @@ row_tick (struct sim *sim)
 uint64_t
 row_aim (struct sim *sim, const struct process *process)
 {
-  const struct machines *all = &sim->machines;
+  struct machines *all = &sim->machines;
   struct machine *machine = process->machine,
                  *peer = machine_peer (sim, machine);
   enum tl_step step = process->decision.step;
@@ -83,6 +87,11 @@ row_aim (struct sim *sim, const struct process *process)
   if (all->row == MOVE_STILL && machine->index != all->active &&
       machine->imports[0].txg != 0)
     machine_stand_still (sim, machine, LASTS);
+  if (all->row == RESET_NO_AGENT && all->cue == 0 && step == TL_STEP_RESET &&
+      sim->now + all->hours - recorded_reset (machine) < DEADLINE) {
+    all->cue++;
+    return DEADLINE;
+  }
   if (all->row != RESET_NO_STANDBY || step != TL_STEP_RESET || !peer->on)
     return 0;
   machine_off (sim, peer, "crashes");

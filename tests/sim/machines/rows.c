@@ -36,6 +36,7 @@ static const struct {
     [ACTIVE_DISKS_NO_STANDBY] = {"the disks are lost, the standby has no ZFS",
                                  NEITHER, 0, 0},
     [RESET_NO_STANDBY] = {"the standby fails before a reset", NEITHER, 0, 0},
+    [RESET_NO_AGENT] = {"the agent dies before its reset", STANDBY, 1, 2},
     [MOVE_NOT_READY] = {"a move to a standby that is not ready", ACTIVE, 0, 0},
     [MOVE_NAMESAKE] = {"a move to a pool of the same name", ACTIVE, 0, 0},
     [MOVE_FAILS] = {"a move to a standby that fails to import", ACTIVE, 0, 0},
@@ -222,6 +223,11 @@ row_begin (struct sim *sim)
   case PROOF:
     all->pools[0].disks[0].fails_proof = rng_percent (&sim->rng, 30);
     units_prove (sim, active);
+    break;
+  case RESET_NO_AGENT:
+    all->cue = 0;
+    all->phase_until += LASTS;
+    storm_silence (sim, active->index, until + LASTS);
     break;
   case ALL_DISKS:
     storm_silence (sim, standby->index, until);

@@ -52,7 +52,7 @@ machines_configure (struct sim *sim)
     all->of[m].index = m;
     all->of[m].name = sim->nodes[m].name;
     rng_percent (&sim->rng, 15); /* recorded seeds count on this draw */
-    all->of[m].reset_at = all->of[m].reset_begun_at = NEVER;
+    all->of[m].reset_at = all->of[m].reset_on_disk = NEVER;
     machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0);
   }
   adopt_reset (sim);

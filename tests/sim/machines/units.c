@@ -59,11 +59,7 @@ units_start_watcher (struct sim *sim, struct machine *machine)
 void
 units_kill_watcher (struct sim *sim, struct machine *machine)
 {
-  struct process *watcher = systems[machine->index].watcher;
-
-  if (watcher && watcher->decision.step == TL_STEP_RESET)
-    machine->reset_begun_at = sim->now + sim->machines.hours;
-  process_kill (watcher);
+  process_kill (systems[machine->index].watcher);
   /* The clocks of T13 restart with the agent. */
   live_restart (sim);
   machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0,
