@@ -176,7 +176,7 @@ static const struct {
     {T_SERVED, "seeds that settled after every round", false},
     {T_LEFT_TO_OPERATOR, "seeds without takeover= that did not settle", false},
     {T_TRAPPED, "seeds given up, the only copy is fenced", false},
-    {T_NEEDS_OPERATOR, "seeds given up, a rule waits for an operator", false},
+    {T_NEEDS_OPERATOR, "resets by an operator, for a key not compared", false},
     {T_UNFENCED, "seeds given up, two imports without a fence", false},
     {T_PEER_LACKS_POOL, "imports on the report of the peer's node", false},
     {T_PEER_HAS_POOL, "imports withheld by such a report", false},

@@ -2,6 +2,7 @@
  * watcher nor its survey, and puts the findings into the report.
  */
 #include "agent/inspection.h"
+#include "lib/cleanup.h"
 
 #include <string.h>
 #include <xxhash.h>
@@ -90,12 +91,28 @@ start (struct watcher *w)
   work_start (w, &in->work, &inspection_job, &input);
 }
 
-/* A machine that cannot list its pools any more keeps what it has had. */
+/* A machine that cannot list its pools any more keeps what it has had, also in
+ * a new agent: a standby that has rebooted needs the requirements again.
+ */
 static void
-take_private_parts (struct inspector *in, const struct inspection *result)
+take_requirements (struct inspector *in, const struct inspection *result)
 {
-  if (result->requirements_size > 0)
+  AUTO_FREE char *kept = machine_load (RECORD_REQUIRED, 0);
+
+  if (result->requirements_size > 0) {
     require_set (&in->own, result->requirements);
+    /* No record is better than an outdated one. */
+    if (strcmp (kept ?: "", result->requirements) != 0 &&
+        !machine_store (RECORD_REQUIRED, 0, result->requirements))
+      (void)machine_store (RECORD_REQUIRED, 0, NULL);
+  } else if (!in->own.list) {
+    require_set (&in->own, kept);
+  }
+}
+
+static void
+take_cache (struct inspector *in, const struct inspection *result)
+{
   if (result->cache.n == 0)
     return;
   in->cache.n = 0;
@@ -159,7 +176,9 @@ reap (struct watcher *w)
     return;
   result = in->work.result;
   inspection_complete (w, result);
-  take_private_parts (in, result);
+  if (result->is.required_as == TL_AS_PRIMARY)
+    take_requirements (in, result);
+  take_cache (in, result);
   clean = tl_findings_next (&result->is.found.set, 0) == TL_FINDINGS;
   if (has_changed (in->result, result))
     in->changed_at = w->now;

@@ -14,9 +14,9 @@ require_set (struct requirements *own, const char *text)
 {
   json_decref (own->list);
   *own = (struct requirements){0};
-  if (!text)
-    return;
   own->list = json_loads (text, 0, NULL);
+  if (!own->list)
+    return;
   own->digest = XXH64 (text, strlen (text), 0) | 1;
   own->total = json_array_size (own->list);
 }

@@ -19,7 +19,7 @@ machine_record_name (enum record record, uint64_t guid)
       [RECORD_FAILED] = "failed",       [RECORD_SERVED] = "served",
       [RECORD_LEAVING] = "leaving",     [RECORD_STARTED] = "started",
       [RECORD_REPLAYS] = "replays",     [RECORD_MAINTENANCE] = "maintenance",
-      [RECORD_RESET] = "reset"};
+      [RECORD_RESET] = "reset",         [RECORD_REQUIRED] = "required"};
   const char *volume = here.options.volume;
 
   if (record == RECORD_TXG)
@@ -71,7 +71,7 @@ machine_load (enum record record, uint64_t guid)
   char line[1024];
 
   if (record == RECORD_POOLS || record == RECORD_HELD ||
-      record == RECORD_SERVED)
+      record == RECORD_SERVED || record == RECORD_REQUIRED)
     return load_json (record);
   return host_line (machine_record_name (record, guid), line, sizeof line)
              ? allocated (strdup (line))

@@ -146,6 +146,7 @@ struct machine {
     bool loose; /* until then, it returns for moments */
   } links[LINKS];
   uint64_t key_lost_at, key_away_until; /* its key file */
+  uint64_t listed_at, key_missed_at;    /* by an inspection; 0: never */
   struct tl_service_seen outage;        /* what its NFS server shows ... */
   uint64_t outage_until;                /* ... until then */
   uint64_t zpool_fails_until;

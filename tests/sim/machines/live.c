@@ -6,7 +6,8 @@
 #include <stdio.h>
 
 #define LIVE_WITHIN (120 * SECOND)
-#define RECOVERED (30 * SECOND) /* a shorter service does not end the wait */
+#define INSPECTS_IN (120 * SECOND) /* an earlier result may still stand */
+#define RECOVERED (30 * SECOND)    /* a shorter service does not end the wait */
 
 /* A hang has waits of its own (U4), which hangs.c checks. */
 static bool
@@ -123,24 +124,14 @@ is_braked (const struct sim *sim, const struct machine *server)
          links_up (sim, server) == (1u << sim->machines.n_links) - 1;
 }
 
-/* A loaded key whose file is away cannot be compared with the standby's. */
-static bool
-has_uncompared_key (const struct sim *sim, const struct machine *server)
+bool
+live_has_uncompared_key (const struct sim *sim, const struct machine *server)
 {
+  if (guard_is_ailing (sim, server) && server->key_missed_at &&
+      server->key_missed_at + INSPECTS_IN > server->listed_at)
+    return true;
   return !key_is_there (sim, server) &&
          ((server->imports[0].keys | server->imports[1].keys) & KEYED);
-}
-
-bool
-live_lacks_evidence (struct sim *sim, const struct machine *server)
-{
-  const json_t *own = reports_own (server, "inspection");
-  const json_t *peer = reports_own (machine_peer (sim, server), "inspection");
-
-  return guard_is_ailing (sim, server) &&
-         json_object_get (json_object_get (own, "findings"), "key-missing") &&
-         (clients_served (sim, server) ||
-          !json_object_get (peer, "required-as"));
 }
 
 /* Those whom the standby has to get.  Two parts of the clients are not
@@ -153,13 +144,11 @@ owed_by_a_move (struct sim *sim, const struct machine *server, unsigned served)
 
   if (server->maintained_at && sim->now < server->maintained_at + SECOND)
     return 0;
-  if (served &&
-      (offered != clients_expected (sim) || has_uncompared_key (sim, server)))
+  if (served && (offered != clients_expected (sim) ||
+                 live_has_uncompared_key (sim, server)))
     return 0;
   if (guard_is_ailing (sim, server))
-    return may_restart (sim, server) && !live_lacks_evidence (sim, server)
-               ? offered
-               : 0;
+    return may_restart (sim, server) ? offered : 0;
   if (server->held_until > sim->now || server->exports_fail_until > sim->now)
     offered =
         !served && sim->machines.moves_on_hang && may_restart (sim, server)

@@ -32,6 +32,7 @@ require_shares (json_t *list, struct inspection *into)
   const struct machines *all = &self.sim->machines;
   bool typed = self.machine->locked_until > self.sim->now;
 
+  self.machine->listed_at = self.sim->now;
   json_array_append_new (list, json_pack ("[s, i]", "share", !typed));
   for (unsigned p = 0; p < all->n_pools; p++) {
     const struct import *import = &self.machine->imports[p];
@@ -39,6 +40,8 @@ require_shares (json_t *list, struct inspection *into)
     bool there = key_is_there (self.sim, self.machine);
 
     typed |= import->mounts & TYPED;
+    if (import->keys & KEYED && !there)
+      self.machine->key_missed_at = self.sim->now;
     if (import->keys & KEYED && !there)
       inspect_found (into, TL_FINDING_KEY_MISSING, "%s", "");
     else if (import->keys & KEYED)

@@ -240,6 +240,13 @@ operate (struct sim *sim)
       peer->reason == TL_BECAUSE_PEER_CANNOT_HELP &&
       sim->now + SETTLES_IN / 2 > sim->machines.phase_until)
     units_stop (sim, machine, false);
+  /* T15: no reset risks the clients of a second pool, which is still served. */
+  if (live_has_uncompared_key (sim, machine) && clients_served (sim, machine) &&
+      node.copies == 2 &&
+      sim->now + SETTLES_IN / 2 > sim->machines.phase_until) {
+    sim_count (sim, T_NEEDS_OPERATOR);
+    machine_off (sim, machine, "is reset by the operator, who has the key");
+  }
   if (sim->machines.fence != TL_FENCE_OFF || !rng_percent (&sim->rng, 10))
     return;
   if (advice.step == TL_STEP_PROMOTE || advice.step == TL_STEP_POWER_OFF ||
@@ -321,9 +328,6 @@ settle (struct sim *sim)
     rounds_end (sim, T_LEFT_TO_OPERATOR);
   else if (is_trapped (sim))
     rounds_end (sim, T_TRAPPED);
-  else if (live_lacks_evidence (sim, &all->of[0]) ||
-           live_lacks_evidence (sim, &all->of[1]))
-    rounds_end (sim, T_NEEDS_OPERATOR);
   else
     rounds_violate (sim, "does not settle");
 }

@@ -43,6 +43,15 @@ row_tick (struct sim *sim)
   if (all->row == DISKS_NOT_READY && time == 6 * DEADLINE &&
       rng_percent (&sim->rng, 50))
     units_kill_watcher (sim, &all->of[all->active]);
+  if (all->row == DISKS_NO_KEY_FILE &&
+      sim->now == all->cue_since + 3 * DEADLINE)
+    storm_silence (sim, all->active, all->phase_until);
+  /* Neither process that has had the requirements remains. */
+  if (all->row == DISKS_NO_KEY_FILE &&
+      sim->now == all->cue_since + 6 * DEADLINE) {
+    units_kill_watcher (sim, &all->of[all->active]);
+    machine_off (sim, standby, "crashes");
+  }
   if (all->row == ARBITER_LEFT && time == 6 * DEADLINE)
     crash_with_reservation (sim, &all->of[all->active]);
   if (all->row == RESET_NO_AGENT && all->cue == 1) {

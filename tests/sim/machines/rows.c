@@ -31,6 +31,7 @@ static const struct {
     [STOP_AND_EXPORT] = {"a stop and an export by hand", NEITHER, 0, 0},
     [DISK_RETURNS] = {"a disk misses the takeover", STANDBY, 0, 0},
     [DISKS_NOT_READY] = {"the disks are lost, a key is typed", NEITHER, 0, 0},
+    [DISKS_NO_KEY_FILE] = {"the disks and a key file are lost", STANDBY, 1, 2},
     [ALL_DISKS] = {"both machines lose the disks", NEITHER, 0, 0},
     [ACTIVE_NO_KEYS] = {"the active machine reads no keys", ACTIVE, 0, 0},
     [ACTIVE_DISKS_NO_STANDBY] = {"the disks are lost, the standby has no ZFS",
@@ -77,6 +78,9 @@ applies (const struct sim *sim, enum row row)
                           all->of[all->active].imports[0].disks & ~1u);
   if (row == ARBITER_LEFT)
     return all->fence == TL_FENCE_RESERVATION && all->arbiter_disks;
+  if (row == DISKS_NO_KEY_FILE) /* the standby rejoins through the arbiter */
+    return !all->files && !all->arbiter_disks &&
+           all->of[all->active].imports[0].keys & KEYED;
   if (row == MOVE_HALF)
     return all->pools[0].n == 2 && all->of[all->active].imports[0].disks == 3;
   if (row == ONE_ARBITER_DISK)
@@ -167,6 +171,11 @@ row_begin (struct sim *sim)
     active->locked_until = until;
     systems[active->index].inspections++;
     break;
+  case DISKS_NO_KEY_FILE:
+    all->phase_until += LASTS;
+    all->cue_since = active->key_lost_at = sim->now;
+    active->key_away_until = until + LASTS;
+    /* fall through */
   case ARBITER_LEFT:
     systems[active->index].inspections++;
     break;

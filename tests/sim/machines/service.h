@@ -27,11 +27,11 @@ unsigned clients_in_reach (const struct sim *sim, const struct machine *machine,
 void live_tick (struct sim *sim);
 void live_restart (struct sim *sim); /* every client's wait begins again */
 
-/* T15: a key file was missing when a pool of SERVER was suspended, so the
- * standby cannot show that it would serve all clients.  To show that it would
- * serve any, it needs the requirements.
+/* T15: the file of a loaded key is away, or was when SERVER could last list its
+ * pools.  The standby then cannot show that it would serve all clients.
  */
-bool live_lacks_evidence (struct sim *sim, const struct machine *server);
+bool live_has_uncompared_key (const struct sim *sim,
+                              const struct machine *server);
 
 /* maintenance.c.  False if the seed has no such round, or has had it. */
 bool maintenance_begin (struct sim *sim);
