@@ -101,15 +101,13 @@ is_long_ago (const struct sim *sim, uint64_t then)
   return then == NEVER || sim->now + sim->machines.hours > then + HOUR + SECOND;
 }
 
-/* T4 and T15: once an hour, and only if the other volume would be served.  A
- * crash right after the record of a reset looks like that reset.
+/* T4 and T15: once an hour, and only if no other volume would suffer.  A crash
+ * right after the record of a reset looks like that reset.
  */
 static bool
 may_restart (const struct sim *sim, const struct machine *server)
 {
-  const struct machines *all = &sim->machines;
-
-  return !all->second.there && is_long_ago (sim, server->reset_at) &&
+  return second_is_well (sim) && is_long_ago (sim, server->reset_at) &&
          is_long_ago (sim, server->reset_on_disk);
 }
 

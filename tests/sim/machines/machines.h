@@ -195,6 +195,7 @@ bool hang_case_continues (struct sim *sim);
 void second_reset (struct sim *sim);
 void second_tick (struct sim *sim);
 void second_lose (struct sim *sim, int machine);
+bool second_is_well (const struct sim *sim);
 bool second_is_unaware (const struct sim *sim, int machine);
 void second_facts (const struct sim *sim, int machine,
                    struct tl_node_facts *facts);

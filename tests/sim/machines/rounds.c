@@ -115,7 +115,6 @@ is_quiet (struct sim *sim, const struct machine *machine)
 {
   struct node *node = node_of (sim, machine);
   const struct process *watcher = systems[machine->index].watcher;
-  const struct second *second = &sim->machines.second;
 
   return machine_runs (sim, machine) && watcher &&
          watcher->decision.step == TL_STEP_NOTHING &&
@@ -124,12 +123,7 @@ is_quiet (struct sim *sim, const struct machine *machine)
          node->frozen_until <= sim->now &&
          sim->network.down_until[machine->index] <= sim->now &&
          node_status (sim, node)->copies == 2 &&
-         node->status.spool != TL_SPOOL_FILLING &&
-         (!second->there ||
-          (second->of[machine->index].paired &&
-           !second->of[machine->index].agent.fenced &&
-           !second->of[machine->index].agent.ails_since &&
-           second->of[machine->index].silent_until <= sim->now));
+         node->status.spool != TL_SPOOL_FILLING && second_is_well (sim);
 }
 
 /* Both agents know each pool, and Z1 has replayed what can be. */

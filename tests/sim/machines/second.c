@@ -107,6 +107,19 @@ second_tick (struct sim *sim)
   }
 }
 
+/* It has two copies, and gives neither machine a reason to reset. */
+bool
+second_is_well (const struct sim *sim)
+{
+  const struct second *second = &sim->machines.second;
+
+  for (int m = 0; m < NODES && second->there; m++)
+    if (!second->of[m].paired || second->of[m].silent_until > sim->now ||
+        second->of[m].agent.fenced || second->of[m].agent.ails_since)
+      return false;
+  return true;
+}
+
 /* Does the node not answer, or believe in a copy that it no longer has? */
 bool
 second_is_unaware (const struct sim *sim, int m)
