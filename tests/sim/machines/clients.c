@@ -34,7 +34,18 @@ key_is_there (const struct sim *sim, const struct machine *machine)
 bool
 nfs_fails (const struct sim *sim, const struct machine *machine)
 {
-  return machine->outage_until > sim->now;
+  return machine->outage_until > sim->now &&
+         machine->outage.state != TL_SERVICE_UP;
+}
+
+bool
+services_fail (const struct sim *sim, const struct machine *machine)
+{
+  for (enum service service = 0; service < SERVICES; service++)
+    if (machine->keepers[service].stopped ||
+        machine->keepers[service].lost_until > sim->now)
+      return true;
+  return nfs_fails (sim, machine);
 }
 
 unsigned
@@ -66,9 +77,19 @@ clients_served (struct sim *sim, const struct machine *machine)
   unsigned clients = 0;
 
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
-    if (rounds_serves (sim, machine, p) && !nfs_fails (sim, machine))
+    if (rounds_serves (sim, machine, p) && !services_fail (sim, machine))
       clients |= clients_of (sim, p, machine->imports[p].exports,
                              links_up (sim, machine));
+  return clients;
+}
+
+unsigned
+clients_removed (const struct sim *sim, const struct machine *machine)
+{
+  unsigned clients = 0;
+
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    clients |= clients_of (sim, p, machine->imports[p].removed, ~0u);
   return clients;
 }
 

@@ -7,6 +7,7 @@
 #include "files_data.h"
 #include "rules/mounts.h"
 #include "rules/replay.h"
+#include "serve/health.h"
 
 #define LEAVES 5
 #define FIRST_LOG LEAVES /* plus its id: the top-level vdev of a log */
@@ -87,6 +88,7 @@ struct import {
   uint64_t txg, label_txg;
   bool forced, suspended, mounted;
   unsigned keys, mounts, exports; /* sets of shares */
+  unsigned removed;               /* from the exports, by mistake */
   bool replayed;                  /* the unmounted dataset */
   bool exported;                  /* before this import */
   bool stale;    /* the other machine has written since this one read */
@@ -132,6 +134,23 @@ struct condition {
   uint64_t older;    /* is added to the uptime */
 };
 
+/* The unit of the address or of NFS: mistakes.c */
+struct keeper_model {
+  bool stopped; /* alone, until the target is started again */
+  unsigned failures, to_come;
+  uint64_t lost_until;
+};
+
+/* brake.c */
+struct brake {
+  uint64_t leaves_at; /* for a failing service; 0: not now */
+  bool gave_up;
+  uint64_t well_for;
+};
+
+/* What a power command does to a machine. */
+enum power { POWER_OBEYS, POWER_STAYS, POWER_STAYED };
+
 struct machine {
   int index;
   const char *name;
@@ -168,11 +187,20 @@ struct machine {
   uint64_t unserved_at;         /* it served no client */
   uint64_t worse_at, worse_for; /* its peer would have served more */
 
-  uint64_t maintained_at; /* it last reported maintenance; 0: never */
+  /* truthful.c */
+  uint64_t truthful_at; /* its report was not false */
+  uint64_t flawed_at;   /* it was not known to serve every client */
+
+  uint64_t maintained_until;   /* by any order that it may still obey */
+  uint64_t unwarned_at[POOLS]; /* no true report said that the peer has it */
 
   /* In its RAM; system.h has the rest. */
   struct import imports[POOLS];
   struct condition condition;
+  struct keeper_model keepers[SERVICES];
+  struct brake brake;
+  enum power power;
+  bool import_failed; /* its last one */
   bool device, serving;
   bool stopped;         /* the administrator's stop stands */
   uint64_t held_until;  /* a process keeps pool 0 busy */
@@ -298,6 +326,7 @@ struct machines {
     uint64_t served_for;  /* without a break */
   } waiting[SITE_CLIENTS];
   uint64_t stop_until, typed_at;
+  bool errs; /* the seed has come to the round of mistakes.c */
 
   /* With --files. */
   enum tl_write_through_mode mode;

@@ -181,6 +181,10 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
   if (next.step == TL_STEP_ACCEPT_LOSS ||
       next.step == TL_STEP_ACCEPT_LOSS_FENCED)
     files_give_up (sim, self.machine);
+  if (next.step == TL_STEP_IMPORT || next.step == TL_STEP_IMPORT_FORCED)
+    mistakes_check_import (sim, process, t->pools[next.pool].guid);
+  brake_overhear (sim, process, next);
+  truthful_check (sim, process, next);
   needed_check (sim, process, next);
   obedient_check (sim, process, next);
   maintenance_check (sim, process, t, next);

@@ -176,11 +176,9 @@ applies (struct sim *sim, enum twist twist, const struct machine *active)
 {
   const struct machines *all = &sim->machines;
 
-  if (all->fence == TL_FENCE_OFF || all->moves_on_hang == (twist == WARNS))
+  if (all->fence == TL_FENCE_OFF || all->moves_on_hang == (twist == WARNS) ||
+      brake_is_set (sim))
     return false;
-  for (unsigned m = 0; m < NODES; m++)
-    if (reports_own (&all->of[m], "gave-up"))
-      return false;
   switch (twist) {
   case JUST_BOOTED:
     return active->condition.older == 0 && sim->now < active->booted_at + SPAN;

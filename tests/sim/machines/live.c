@@ -78,13 +78,6 @@ is_whole (struct sim *sim, const struct machine *server)
          node_status (sim, node_of (sim, standby))->copies == 2;
 }
 
-static bool
-is_stopped (const struct sim *sim, const struct machine *machine)
-{
-  return machine->stopped || (nfs_fails (sim, machine) &&
-                              machine->outage.state == TL_SERVICE_STOPPED);
-}
-
 static unsigned
 could_serve (const struct sim *sim, const struct machine *machine)
 {
@@ -117,8 +110,7 @@ may_restart (const struct sim *sim, const struct machine *server)
 static bool
 is_braked (const struct sim *sim, const struct machine *server)
 {
-  return (reports_own (&sim->machines.of[0], "gave-up") ||
-          reports_own (&sim->machines.of[1], "gave-up")) &&
+  return sim->machines.of[!server->index].brake.gave_up &&
          links_up (sim, server) == (1u << sim->machines.n_links) - 1;
 }
 
@@ -140,7 +132,7 @@ owed_by_a_move (struct sim *sim, const struct machine *server, unsigned served)
 {
   unsigned offered = could_serve (sim, machine_peer (sim, server));
 
-  if (server->maintained_at && sim->now < server->maintained_at + SECOND)
+  if (sim->now < server->maintained_until)
     return 0;
   if (served && (offered != clients_expected (sim) ||
                  live_has_uncompared_key (sim, server)))
@@ -166,7 +158,7 @@ find_owed (struct sim *sim, const struct machine *server, unsigned served,
   bool whole;
 
   if (!runs_well (sim, server) || !node_primary (sim, node) ||
-      node_status (sim, node)->suspended || is_stopped (sim, server))
+      node_status (sim, node)->suspended || server->stopped)
     return;
   whole = is_whole (sim, server);
   if (has_all_pools (sim, server) ||
@@ -174,6 +166,8 @@ find_owed (struct sim *sim, const struct machine *server, unsigned served,
     owed[server->index] = could_serve (sim, server);
   if (whole)
     owed[!server->index] = owed_by_a_move (sim, server, served);
+  for (unsigned m = 0; m < NODES; m++)
+    owed[m] &= ~clients_removed (sim, server);
 }
 
 /* True once the client has waited too long. */

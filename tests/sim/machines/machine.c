@@ -95,6 +95,10 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->stopping = machine->stopped = false;
   machine->held_until = 0;
   machine->condition = (struct condition){0};
+  machine->brake = (struct brake){0};
+  machine->power = POWER_OBEYS;
+  machine->import_failed = false;
+  memset (machine->keepers, 0, sizeof machine->keepers);
   memset (machine->writes, 0, sizeof machine->writes);
   memset (machine->zpools, 0, sizeof machine->zpools);
   memset (machine->imports, 0, sizeof machine->imports);

@@ -148,6 +148,9 @@ void reports_arrive (struct sim *sim, struct machine *machine);
 bool reports_show (struct sim *sim, const struct machine *machine,
                    struct node_status *status);
 bool reports_say_ready (struct sim *sim, const struct machine *machine);
+/* Is the node connected, with a report of the peer that has POOL imported? */
+bool reports_peer_lists (struct sim *sim, const struct machine *machine,
+                         unsigned pool);
 const json_t *reports_own (const struct machine *machine, const char *key);
 
 /* op_node.c */
@@ -175,6 +178,12 @@ void mislead (struct sim *sim, struct machine *machine);
 void mislead_repair (struct sim *sim);
 bool lose_log (struct sim *sim, struct machine *machine, unsigned p,
                enum log_use how);
+
+/* brake.c */
+void brake_overhear (struct sim *sim, const struct process *process,
+                     struct tl_decision next);
+void brake_tick (struct sim *sim, struct machine *machine);
+bool brake_is_set (const struct sim *sim); /* on either machine */
 
 /* decisions.c: the calling process stops the services, or the machine. */
 void decisions_check_stop (void);

@@ -121,10 +121,12 @@ maintenance_tick (struct sim *sim)
   if (order->typed_on)
     await_reply (sim, order);
   for (machine = all->of; machine < all->of + NODES; machine++) {
-    if (reports_own (machine, "maintenance"))
-      machine->maintained_at = sim->now;
+    uint64_t until = (order->typed_on ? sim->now : order->ends_at) + SLACK;
+
     if (order->number)
       check_agent (sim, order, machine);
+    if (order->knows[machine->index] || until > machine->maintained_until)
+      machine->maintained_until = until;
   }
   if (all->phase != PHASE_OUTAGES || order->typed_on ||
       sim->now < order->quiet_until ||

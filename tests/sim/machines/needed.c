@@ -32,6 +32,16 @@ seems_better (struct sim *sim, const struct machine *machine, unsigned served)
   return (served & ~offered) == 0 && (offered & ~served) != 0;
 }
 
+/* What the administrator has unmounted or unshared is no cause for a move. */
+static bool
+has_only_mistakes (struct sim *sim, const struct machine *machine)
+{
+  return rounds_server (sim) == machine && !services_fail (sim, machine) &&
+         links_up (sim, machine) == (1u << sim->machines.n_links) - 1 &&
+         (clients_served (sim, machine) | clients_removed (sim, machine)) ==
+             clients_expected (sim);
+}
+
 void
 needed_tick (struct sim *sim, struct machine *machine)
 {
@@ -47,10 +57,10 @@ needed_tick (struct sim *sim, struct machine *machine)
     machine->unserved_at = sim->now;
   if (sim->now > machine->worse_at + EPISODE)
     machine->worse_for = 0;
-  if (!primary || !seems_better (sim, machine,
-                                 guard_is_ailing (sim, machine)
-                                     ? 0
-                                     : clients_served (sim, machine)))
+  if (!primary || has_only_mistakes (sim, machine) ||
+      !seems_better (
+          sim, machine,
+          guard_is_ailing (sim, machine) ? 0 : clients_served (sim, machine)))
     return;
   machine->worse_at = sim->now;
   machine->worse_for += TICK;

@@ -27,6 +27,8 @@ stop_end (struct sim *sim)
     }
     TRACE (sim, "operator: starts the services on %s", machine->name);
     machine->serving = true;
+    for (enum service service = 0; service < SERVICES; service++)
+      machine->keepers[service].stopped = false;
     machine->stopped = false;
     systems[m].records[RECORD_STOPPED][0] = NULL;
   }
@@ -44,6 +46,10 @@ obedient_tick (struct sim *sim)
     machine->stopped &= node->alive && node_primary (sim, node);
     if (machine->stopped && machine->serving)
       sim_violate (sim, "Obedient: %s serves during a stop", machine->name);
+    for (unsigned p = 0; p < all->n_pools; p++)
+      if (machine->imports[p].removed & machine->imports[p].exports)
+        sim_violate (sim, "Obedient: %s shares again without a move",
+                     machine->name);
     for (unsigned p = 0; p < all->n_pools && machine->serving; p++)
       if (!machine->imports[p].suspended &&
           machine->imports[p].exports & all->pools[p].withdrawn)

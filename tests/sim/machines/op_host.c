@@ -169,6 +169,8 @@ machine_power_off (const char *command, int64_t limit)
   bool ok = !process_fails (10);
 
   process_act (true);
+  if (mistakes_spare (sim, peer))
+    return 0;
   if (peer->on && (ok || rng_percent (&sim->rng, 50))) {
     guard_power (sim, self.machine, self.process, peer);
     sim_count (sim, T_POWER_OFFS);
@@ -304,6 +306,8 @@ machine_set_services (enum services_verb verb)
   self.system->records[RECORD_STOPPED][0] =
       verb == SERVICES_START ? NULL : strdup ("");
   self.machine->serving = verb == SERVICES_START;
+  for (enum service service = 0; service < SERVICES; service++)
+    self.machine->keepers[service].stopped = false;
   if (verb != SERVICES_START &&
       ailment_of (self.sim, self.machine) == NFS_PAUSES)
     self.machine->condition.until = 0;
@@ -318,15 +322,18 @@ machine_health (enum service service, bool configured)
 {
   struct health health = {.is.state =
                               configured ? TL_SERVICE_STOPPED : TL_SERVICE_OFF};
+  const struct keeper_model *keeper = &self.machine->keepers[service];
   unsigned links = links_up (self.sim, self.machine);
 
   if (configured && !self.machine->serving &&
       ailment_of (self.sim, self.machine) == NFS_HANGS)
     health.is.state = TL_SERVICE_UNKNOWN;
-  if (!configured || !self.machine->serving)
+  if (!configured || !self.machine->serving || keeper->stopped)
     return health;
-  health.is.state = TL_SERVICE_UP;
-  if (service == SERVICE_NFS && nfs_fails (self.sim, self.machine))
+  health.is.state =
+      keeper->lost_until > self.sim->now ? TL_SERVICE_DOWN : TL_SERVICE_UP;
+  health.is.failures = keeper->failures;
+  if (service == SERVICE_NFS && self.machine->outage_until > self.sim->now)
     health.is = self.machine->outage;
   if (service == SERVICE_ADDRESS &&
       links != (1u << self.sim->machines.n_links) - 1)

@@ -240,6 +240,10 @@ machine_import (const struct import_order *order)
     sim_violate (sim, "%s imports pool %u twice", self.machine->name, p);
     return (struct outcome){1, "a pool with that name exists"};
   }
+  if (order->forced &&
+      machine_peer (sim, self.machine)->power == POWER_STAYED &&
+      machine_peer (sim, self.machine)->imports[p].place != TL_POOL_AWAY)
+    rounds_end (sim, T_UNFENCED);
   zpool = process_start (self.machine, P_PROGRAM, import_pool, import);
   process_hold (zpool, order->lock);
   if (zpool)
@@ -264,7 +268,7 @@ export_pool (void *argument)
   uint64_t serial = import->serial;
 
   import->mounted = false;
-  import->mounts = import->exports = 0;
+  import->mounts = import->exports = import->removed = 0;
   zfs_forget_unnoted (
       &self.sim->machines.pools[import - self.machine->imports]);
   hang_during (POOL_HANGS);

@@ -6,8 +6,6 @@
 #define EVERY (50 * SECOND) /* on average */
 #define LAST (150 * SECOND) /* of a round: no fault begins */
 
-typedef void event (struct sim *sim, struct machine *machine, uint64_t until);
-
 /* ---- Faults ---- */
 
 static unsigned
@@ -80,15 +78,15 @@ hold_pool (struct sim *sim, struct machine *machine, uint64_t until)
 void
 outages_strike (struct sim *sim, struct machine *machine, uint64_t time)
 {
-  static event *const faults[] = {pull_cable, pull_cable, reboot_switch,
-                                  break_nfs,  lose_key,   hold_pool};
+  static outage *const faults[] = {pull_cable, pull_cable, reboot_switch,
+                                   break_nfs,  lose_key,   hold_pool};
 
   faults[rng_below (&sim->rng, sizeof faults / sizeof *faults)](
       sim, machine, sim->now + time);
 }
 
-static bool
-is_whole (struct sim *sim)
+bool
+outages_whole (struct sim *sim)
 {
   const struct second *second = &sim->machines.second;
 
@@ -104,7 +102,7 @@ is_whole (struct sim *sim)
 static void
 crash (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  if (!is_whole (sim))
+  if (!outages_whole (sim))
     return;
   if (rng_percent (&sim->rng, 40))
     lose_key (sim, machine_peer (sim, machine), until);
@@ -114,7 +112,7 @@ crash (struct sim *sim, struct machine *machine, uint64_t until)
 static void
 lose_disks (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  if (is_whole (sim) && machine->imports[0].mounted)
+  if (outages_whole (sim) && machine->imports[0].mounted)
     storm_silence (sim, machine->index, sim->now + 20 * SECOND);
 }
 
@@ -129,8 +127,8 @@ kill_watcher (struct sim *sim, struct machine *machine, uint64_t until)
 
 /* ---- The administrator ---- */
 
-static bool
-is_at_rest (struct sim *sim, const struct machine *machine)
+bool
+outages_at_rest (struct sim *sim, const struct machine *machine)
 {
   const struct process *watcher = systems[machine->index].watcher;
 
@@ -145,13 +143,13 @@ stop (struct sim *sim, struct machine *machine, uint64_t until)
 {
   struct machine *standby = machine_peer (sim, machine);
 
-  if (!is_at_rest (sim, machine))
+  if (!outages_at_rest (sim, machine))
     return;
   stop_services (sim, machine);
   sim->machines.stop_until = until;
   if (rng_percent (&sim->rng, 30))
     pull_cable (sim, machine, until);
-  if (!is_whole (sim) || machine->held_until > sim->now ||
+  if (!outages_whole (sim) || machine->held_until > sim->now ||
       rng_percent (&sim->rng, 50))
     return;
   TRACE (sim, "operator: zpool export on %s", machine->name);
@@ -162,13 +160,15 @@ stop (struct sim *sim, struct machine *machine, uint64_t until)
   }
 }
 
+/* The dataset is no longer declared as an export. */
 static void
-unmount (struct sim *sim, struct machine *machine, uint64_t until)
+withdraw (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  if (!is_at_rest (sim, machine))
+  if (!outages_at_rest (sim, machine))
     return;
-  TRACE (sim, "operator: zfs unmount on %s", machine->name);
+  TRACE (sim, "operator: sharenfs=off and zfs unmount on %s", machine->name);
   sim->machines.pools[0].withdrawn |= SPARE;
+  machine->imports[0].removed &= ~SPARE;
   machine->imports[0].mounts &= ~SPARE;
   machine->imports[0].exports &= ~SPARE;
 }
@@ -176,7 +176,7 @@ unmount (struct sim *sim, struct machine *machine, uint64_t until)
 static void
 type_key (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  if (!is_at_rest (sim, machine))
+  if (!outages_at_rest (sim, machine))
     return;
   TRACE (sim, "operator: types a passphrase on %s", machine->name);
   sim->machines.typed_at = sim->now;
@@ -191,7 +191,7 @@ move (struct sim *sim, struct machine *machine, uint64_t until)
 {
   struct options options = {.program = PROGRAM_MOVE};
 
-  if (!is_whole (sim) || machine->stopped)
+  if (!outages_whole (sim) || machine->stopped)
     return;
   options.force = rng_percent (&sim->rng, 30);
   /* It may take the pools to a machine that serves nobody: a new outage. */
@@ -203,7 +203,7 @@ move (struct sim *sim, struct machine *machine, uint64_t until)
 static void
 reboot (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  if (is_whole (sim))
+  if (outages_whole (sim))
     units_stop (sim, machine, true);
 }
 
@@ -228,11 +228,11 @@ outages_begin (struct sim *sim)
 void
 outages_tick (struct sim *sim)
 {
-  static event *const events[] = {
+  static outage *const events[] = {
       pull_cable, pull_cable,   pull_cable, reboot_switch, reboot_switch,
       break_nfs,  break_nfs,    lose_key,   hold_pool,     hold_pool,
       crash,      crash,        lose_disks, stop,          stop,
-      unmount,    kill_watcher, type_key,   move,          reboot};
+      withdraw,   kill_watcher, type_key,   move,          reboot};
   struct machines *all = &sim->machines;
   struct machine *machine = &all->of[rng_below (&sim->rng, NODES)];
   bool first = sim->now < all->cue_since + 2 * SECOND;
@@ -248,8 +248,11 @@ outages_tick (struct sim *sim)
     return;
   if (!machine_has_pool (sim, machine) && rng_percent (&sim->rng, 60))
     machine = machine_peer (sim, machine);
-  events[rng_below (&sim->rng, sizeof events / sizeof *events)](
-      sim, machine, sim->now + time);
+  if (all->errs && rng_percent (&sim->rng, 50))
+    mistakes_make (sim, machine, sim->now + time);
+  else
+    events[rng_below (&sim->rng, sizeof events / sizeof *events)](
+        sim, machine, sim->now + time);
 }
 
 /* The administrator destroys the dataset with a passphrase, and mounts the
@@ -268,6 +271,7 @@ outages_repair (struct sim *sim)
     struct import *import = &machine->imports[0];
     unsigned back = import->mounted ? pool->withdrawn : 0;
 
+    mistakes_repair (machine);
     memset (machine->links, 0, sizeof machine->links);
     machine->outage_until = machine->key_away_until = machine->held_until = 0;
     import->mounts = (import->mounts | back) & ~TYPED;

@@ -116,6 +116,21 @@ is_current (struct sim *sim, struct node *node, const struct kept_report *kept)
          kept->connection == node->status.connections;
 }
 
+bool
+reports_peer_lists (struct sim *sim, const struct machine *machine, unsigned p)
+{
+  const struct kept_report *kept = &systems[machine->index].peer;
+  struct node *node = node_of (sim, machine);
+  const json_t *pool;
+  size_t i;
+
+  json_array_foreach (json_object_get (kept->json, "pools"), i, pool)
+    if (status_says (pool, "name", name_of (p)) &&
+        status_says (pool, "place", "here"))
+      return node->alive && is_current (sim, node, kept);
+  return false;
+}
+
 void
 reports_arrive (struct sim *sim, struct machine *machine)
 {

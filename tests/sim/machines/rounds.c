@@ -59,8 +59,8 @@ rounds_violate (struct sim *sim, const char *what)
     struct tl_node_facts node;
 
     facts_of_node (sim, machine, &node);
-    for (const char **key =
-             WORDS ("findings", "inspection", "pools", "write-through");
+    for (const char **key = WORDS ("clients", "findings", "inspection", "pools",
+                                   "write-through");
          *key; key++)
       TRACE (sim, "%s: reports %s %s", machine->name, *key,
              json_dumps (reports_own (machine, *key), JSON_COMPACT));
@@ -188,7 +188,7 @@ next_round (struct sim *sim)
   if (all->unacknowledged && !admin_sees_loss (sim))
     sim_violate (sim, "W10: files were lost, and no status says so");
   if (all->rounds-- == 0) {
-    if (!maintenance_begin (sim))
+    if (!maintenance_begin (sim) && !mistakes_begin (sim))
       rounds_end (sim, T_SERVED);
     return;
   }
@@ -230,6 +230,7 @@ operate (struct sim *sim)
   advice = tl_takeover_advice (&node, sim->machines.fence);
   /* Each machine has one pool: see LIMITS in twinlog-takeover(7). */
   if (sim->machines.fence == TL_FENCE_COMMAND && sim->machines.n_pools > 1 &&
+      machine_has_pool (sim, machine) && machine_has_pool (sim, peer) &&
       machine->reason == TL_BECAUSE_POOL_ON_STANDBY &&
       peer->reason == TL_BECAUSE_PEER_CANNOT_HELP &&
       sim->now + SETTLES_IN / 2 > sim->machines.phase_until)
@@ -341,12 +342,16 @@ machines_tick (struct sim *sim)
     reports_tick (sim, &all->of[m]);
     reports_tell_usage (sim, &all->of[m]);
     hangs_tick (sim, &all->of[m]);
+    mistakes_tick (sim, &all->of[m]);
+    brake_tick (sim, &all->of[m]);
     needed_tick (sim, &all->of[m]);
     if (guard_is_ailing (sim, &all->of[m]))
       all->of[m].ailing_at = sim->now;
   }
   obedient_tick (sim);
   maintenance_tick (sim);
+  for (unsigned m = 0; m < NODES; m++)
+    truthful_tick (sim, &all->of[m]);
   live_tick (sim);
   if (all->files)
     files_tick (sim);

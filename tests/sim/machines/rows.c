@@ -53,10 +53,10 @@ static const struct {
     [ONE_ARBITER_DISK] = {"one of three arbiter disks fails", ACTIVE, 0, 0},
     [ARBITER_LEFT] = {"a crash leaves a former pool reserved", NEITHER, 0, 0},
     [SERVICE_DOWN] = {"NFS cannot be restored", STANDBY, 0, 0},
-    [SERVICE_DIES] = {"NFS keeps dying", STANDBY, 0, 0},
+    [SERVICE_DIES] = {"NFS keeps dying, and returns at once", ACTIVE, 0, 0},
     [BOTH_SERVICES] = {"NFS fails on both machines", STANDBY, 0, 0},
     [SERVICE_NO_STANDBY] = {"NFS fails, the standby has no ZFS", ACTIVE, 0, 0},
-    [SERVICE_STOPPED] = {"an administrator stops NFS", ACTIVE, 0, 0},
+    [SERVICE_STOPPED] = {"NFS is stopped, and does not start", STANDBY, 0, 0},
 };
 
 static bool
@@ -67,8 +67,7 @@ applies (const struct sim *sim, enum row row)
   if (row >= ACTIVE_CLIENTS && row <= OWN_MOVE_KILLED)
     return all->sees_links;
   if (row >= SERVICE_DOWN)
-    return !reports_own (&all->of[0], "gave-up") &&
-           !reports_own (&all->of[1], "gave-up");
+    return !brake_is_set (sim);
   if (row == PROOF || row == HOLDER_STILL)
     return all->fence == TL_FENCE_RESERVATION;
   if (row == DISK_RETURNS)

@@ -11,13 +11,19 @@ bool link_is_up (const struct sim *sim, const struct machine *machine,
                  unsigned link);
 unsigned links_up (const struct sim *sim, const struct machine *machine);
 bool key_is_there (const struct sim *sim, const struct machine *machine);
+/* No start would help. */
 bool nfs_fails (const struct sim *sim, const struct machine *machine);
+/* For that or any other reason, NFS or the address is down now. */
+bool services_fail (const struct sim *sim, const struct machine *machine);
 
 /* Those on these LINKS that use these SHARES of POOL, if they are expected. */
 unsigned clients_of (const struct sim *sim, unsigned pool, unsigned shares,
                      unsigned links);
 unsigned clients_expected (const struct sim *sim);
 unsigned clients_served (struct sim *sim, const struct machine *machine);
+
+/* Those whose exports the administrator has removed there by mistake. */
+unsigned clients_removed (const struct sim *sim, const struct machine *machine);
 
 /* Those that MACHINE's links and keys would let it serve. */
 unsigned clients_in_reach (const struct sim *sim, const struct machine *machine,
@@ -39,6 +45,21 @@ void maintenance_tick (struct sim *sim);
 void maintenance_check (struct sim *sim, const struct process *process,
                         const struct tl_takeover *t, struct tl_decision next);
 
+/* mistakes.c.  False if the seed has no such round, or has had it. */
+bool mistakes_begin (struct sim *sim);
+void mistakes_make (struct sim *sim, struct machine *machine, uint64_t until);
+void mistakes_tick (struct sim *sim, struct machine *machine);
+void mistakes_repair (struct machine *machine);
+/* In a power command.  True if it succeeds, and leaves VICTIM running. */
+bool mistakes_spare (struct sim *sim, struct machine *victim);
+void mistakes_check_import (struct sim *sim, const struct process *process,
+                            uint64_t guid);
+
+/* truthful.c */
+void truthful_tick (struct sim *sim, struct machine *machine);
+void truthful_check (struct sim *sim, const struct process *process,
+                     struct tl_decision next);
+
 /* needed.c */
 void needed_tick (struct sim *sim, struct machine *machine);
 void needed_check (struct sim *sim, const struct process *process,
@@ -53,7 +74,11 @@ void stop_services (struct sim *sim, struct machine *machine);
 void stop_end (struct sim *sim);
 
 /* outages.c */
+typedef void outage (struct sim *sim, struct machine *machine, uint64_t until);
 bool outages_begin (struct sim *sim);
+bool outages_whole (struct sim *sim); /* the pair would survive a crash */
+/* MACHINE serves, and its agent has nothing in hand. */
+bool outages_at_rest (struct sim *sim, const struct machine *machine);
 void outages_tick (struct sim *sim);
 void outages_repair (struct sim *sim);
 /* A fault of a link, a key or NFS, or a busy pool. */

@@ -60,6 +60,7 @@ void
 units_kill_watcher (struct sim *sim, struct machine *machine)
 {
   process_kill (systems[machine->index].watcher);
+  machine->brake = (struct brake){0};
   /* The clocks of T13 restart with the agent. */
   live_restart (sim);
   machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0,

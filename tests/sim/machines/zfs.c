@@ -131,6 +131,7 @@ write_labels (struct sim *sim, struct machine *machine, unsigned p)
     return false;
   TRACE (sim, "%s: has pool %u", machine->name, p);
   import->place = TL_POOL_HERE;
+  machine->import_failed = false;
   if (ok)
     zfs_label_log (sim, machine, p, TL_LABEL_ACTIVE);
   if (ok)
@@ -163,6 +164,7 @@ zfs_load (struct sim *sim, struct machine *machine, unsigned p)
   }
   TRACE (sim, "%s: the import of pool %u fails", machine->name, p);
   sim_count (sim, T_IMPORTS_FAILED);
+  machine->import_failed = true;
   machine->imports[p] = (struct import){.place = TL_POOL_AWAY};
   return false;
 }
