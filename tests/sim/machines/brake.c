@@ -1,21 +1,30 @@
-/* T13: the simulator's own record of the machines that have given the pools
- * away for a failing service.  needed.c judges the cause of each such move.
+/* The simulator's own record for the brakes of T13: which machine has given the
+ * pools away for a failing service, and which has paused its clients in vain.
+ * needed.c judges the cause of each move.
  */
 #include "service.h"
 
 #define BEGINS_IN (2 * SECOND) /* a move, after its decision */
-#define RECOVERS_IN (610 * SECOND)
+#define TEN_MINUTES (600 * SECOND)
+#define SLACK (10 * SECOND)
 
 void
 brake_overhear (struct sim *sim, const struct process *process,
                 struct tl_decision next)
 {
-  if (process->kind == P_WATCHER && next.step == TL_STEP_MOVE)
-    process->machine->brake.leaves_at =
-        next.reason == TL_BECAUSE_SERVICE_FAILS ||
-                next.reason == TL_BECAUSE_NFS_HANGS
-            ? sim->now
-            : 0;
+  struct machine *machine = process->machine;
+  struct brake *brake = &machine->brake;
+  bool flees = next.reason == TL_BECAUSE_NFS_HANGS;
+
+  if (process->kind != P_WATCHER || next.step != TL_STEP_MOVE)
+    return;
+  brake->leaves_at =
+      flees || next.reason == TL_BECAUSE_SERVICE_FAILS ? sim->now : 0;
+  if (!flees && !in_storm (sim) && brake->in_vain_at &&
+      sim->now + SLACK < brake->in_vain_at + TEN_MINUTES &&
+      machine->unserved_at + SLACK < process->looked)
+    sim_violate (sim, "T13: %s pauses its clients again within ten minutes",
+                 machine->name);
 }
 
 static bool
@@ -39,9 +48,20 @@ brake_tick (struct sim *sim, struct machine *machine)
   if (!primary ||
       (units_are_idle (machine) && sim->now > brake->leaves_at + BEGINS_IN))
     brake->leaves_at = 0;
+  if (brake->paused_at && (!primary || units_are_idle (machine))) {
+    brake->in_vain_at = primary ? sim->now : 0;
+    brake->paused_at = 0;
+  }
   brake->well_for =
       primary && serves_well (sim, machine) ? brake->well_for + TICK : 0;
-  brake->gave_up &= brake->well_for < RECOVERS_IN;
+  brake->gave_up &= brake->well_for < TEN_MINUTES + SLACK;
+}
+
+bool
+brake_spares_clients (const struct sim *sim, const struct machine *machine)
+{
+  return machine->brake.in_vain_at &&
+         sim->now < machine->brake.in_vain_at + TEN_MINUTES;
 }
 
 bool

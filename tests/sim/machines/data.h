@@ -146,6 +146,8 @@ struct brake {
   uint64_t leaves_at; /* for a failing service; 0: not now */
   bool gave_up;
   uint64_t well_for;
+  uint64_t paused_at; /* its watcher's move, which runs, stopped the services */
+  uint64_t in_vain_at; /* the last such move ended, and the role stayed */
 };
 
 /* What a power command does to a machine. */
@@ -202,6 +204,7 @@ struct machine {
   enum power power;
   bool import_failed; /* its last one */
   bool device, serving;
+  bool records_stop;    /* the unit runs that records a stop of the target */
   bool stopped;         /* the administrator's stop stands */
   uint64_t held_until;  /* a process keeps pool 0 busy */
   uint64_t mount_stamp; /* at the last machine_mounts_changed */

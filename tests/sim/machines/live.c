@@ -137,6 +137,9 @@ owed_by_a_move (struct sim *sim, const struct machine *server, unsigned served)
   if (served && (offered != clients_expected (sim) ||
                  live_has_uncompared_key (sim, server)))
     return 0;
+  if (served && !guard_is_ailing (sim, server) &&
+      brake_spares_clients (sim, server))
+    return 0;
   if (guard_is_ailing (sim, server))
     return may_restart (sim, server) ? offered : 0;
   if (server->held_until > sim->now || server->exports_fail_until > sim->now)

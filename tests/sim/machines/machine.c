@@ -92,7 +92,7 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->boots++;
   machine->still_until = 0;
   machine->requested = 0;
-  machine->stopping = machine->stopped = false;
+  machine->stopping = machine->stopped = machine->records_stop = false;
   machine->held_until = 0;
   machine->condition = (struct condition){0};
   machine->brake = (struct brake){0};

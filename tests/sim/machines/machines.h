@@ -144,10 +144,13 @@ void reports_put (struct sim *sim, struct machine *machine, json_t *report);
 void reports_tell_usage (struct sim *sim, struct machine *machine);
 void reports_tick (struct sim *sim, struct machine *machine);
 void reports_arrive (struct sim *sim, struct machine *machine);
-/* Complete STATUS, which has its facts.  True if the verdict is "ready". */
+/* Complete STATUS, which has its facts.  True if the verdict is "ready",
+ * apart from the past. */
 bool reports_show (struct sim *sim, const struct machine *machine,
                    struct node_status *status);
 bool reports_say_ready (struct sim *sim, const struct machine *machine);
+/* ... and does it name no earlier failure of the standby either? */
+bool reports_say_proven (struct sim *sim, const struct machine *machine);
 /* Is the node connected, with a report of the peer that has POOL imported? */
 bool reports_peer_lists (struct sim *sim, const struct machine *machine,
                          unsigned pool);
@@ -183,6 +186,9 @@ bool lose_log (struct sim *sim, struct machine *machine, unsigned p,
 void brake_overhear (struct sim *sim, const struct process *process,
                      struct tl_decision next);
 void brake_tick (struct sim *sim, struct machine *machine);
+/* Must the next move wait, as long as any client is served? */
+bool brake_spares_clients (const struct sim *sim,
+                           const struct machine *machine);
 bool brake_is_set (const struct sim *sim); /* on either machine */
 
 /* decisions.c: the calling process stops the services, or the machine. */

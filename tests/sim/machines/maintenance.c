@@ -139,19 +139,19 @@ maintenance_tick (struct sim *sim)
     hang (sim, order, machine);
 }
 
-/* The pools of a failed move return, and a machine without the role resets. */
+/* Pools that cannot be served leave, and a machine without the role resets. */
 void
 maintenance_check (struct sim *sim, const struct process *process,
                    const struct tl_takeover *t, struct tl_decision next)
 {
   const struct order *order = &sim->machines.order;
-  bool suspended =
-      next.step == TL_STEP_MOVE
-          ? next.reason != TL_BECAUSE_CANNOT_SERVE || !t->node.handed_over
-          : next.step == TL_STEP_RESET && !peer_serves (&t->node) &&
-                !tl_takeover_reset_is_forced (next.reason) &&
-                !(next.reason == TL_BECAUSE_DISKS_LOST &&
-                  process->machine->stopping);
+  bool suspended = next.step == TL_STEP_MOVE
+                       ? next.reason != TL_BECAUSE_CANNOT_SERVE
+                       : next.step == TL_STEP_RESET &&
+                             !peer_serves (&t->node) &&
+                             !tl_takeover_reset_is_forced (next.reason) &&
+                             !(next.reason == TL_BECAUSE_DISKS_LOST &&
+                               process->machine->stopping);
 
   if (suspended && order->knows[process->machine->index] &&
       sim->now < order->ends_at)

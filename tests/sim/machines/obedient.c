@@ -10,7 +10,9 @@ stop_services (struct sim *sim, struct machine *machine)
   sim_count (sim, T_SERVICE_STOPS);
   machine->serving = false;
   machine->stopped = true;
-  systems[machine->index].records[RECORD_STOPPED][0] = strdup ("");
+  if (machine->records_stop)
+    systems[machine->index].records[RECORD_STOPPED][0] = strdup ("");
+  machine->records_stop = false;
 }
 
 void
@@ -26,7 +28,7 @@ stop_end (struct sim *sim)
       continue;
     }
     TRACE (sim, "operator: starts the services on %s", machine->name);
-    machine->serving = true;
+    machine->serving = machine->records_stop = true;
     for (enum service service = 0; service < SERVICES; service++)
       machine->keepers[service].stopped = false;
     machine->stopped = false;

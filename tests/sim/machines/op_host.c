@@ -284,12 +284,21 @@ machine_has_services (void)
   return true;
 }
 
+static bool
+expect_stop (void)
+{
+  process_yield ();
+  if (self.machine->stopping || process_fails (3))
+    return false;
+  return self.machine->records_stop = true;
+}
+
 /* A shutdown starts no unit. */
 bool
 machine_set_services (enum services_verb verb)
 {
   if (verb == SERVICES_EXPECT_STOP)
-    return !self.machine->stopping;
+    return expect_stop ();
   if (verb == SERVICES_START_OWN)
     verb = SERVICES_START;
   if (verb != SERVICES_START)
@@ -305,7 +314,9 @@ machine_set_services (enum services_verb verb)
                  self.machine->name);
   self.system->records[RECORD_STOPPED][0] =
       verb == SERVICES_START ? NULL : strdup ("");
-  self.machine->serving = verb == SERVICES_START;
+  self.machine->serving = self.machine->records_stop = verb == SERVICES_START;
+  if (verb == SERVICES_STOP && self.process->kind == P_JOB)
+    self.machine->brake.paused_at = self.sim->now;
   for (enum service service = 0; service < SERVICES; service++)
     self.machine->keepers[service].stopped = false;
   if (verb != SERVICES_START &&

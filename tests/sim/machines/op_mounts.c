@@ -121,9 +121,12 @@ uint64_t
 machine_mount_stamp (void)
 {
   const struct import *imports = self.machine->imports;
+  uint64_t stamp = 1;
 
-  return (1u << POOLS * SHARES) + (imports[1].mounts << SHARES) +
-         imports[0].mounts;
+  for (unsigned p = 0; p < POOLS; p++)
+    stamp =
+        (stamp << SHARES | imports[p].mounts) << SHARES | imports[p].exports;
+  return stamp;
 }
 
 enum tl_fact
@@ -153,7 +156,7 @@ machine_mount_facts (const char *name, struct datasets *all,
           .mount = {.automatic = true,
                     .mounted = import->mounts >> i & 1,
                     .locked = !(unlocked (import) >> i & 1),
-                    .declared = true,
+                    .declared = !(pool->withdrawn >> i & 1),
                     .unshared = (import->mounts & ~import->exports) >> i & 1,
                     .exported = import->exports >> i & 1,
                     .note =

@@ -207,15 +207,28 @@ reports_show (struct sim *sim, const struct machine *machine,
   return ready;
 }
 
-bool
-reports_say_ready (struct sim *sim, const struct machine *machine)
+static bool
+is_ready (struct sim *sim, const struct machine *machine, bool proven)
 {
   struct node_status status = {0};
   bool ready;
 
   node_status_clear (&status);
   facts_of_node (sim, machine, &status.facts);
-  ready = reports_show (sim, machine, &status);
+  ready = reports_show (sim, machine, &status) &&
+          !(proven && status.peer_findings.has[TL_FINDING_FAILED_BEFORE]);
   node_status_clear (&status);
   return ready;
+}
+
+bool
+reports_say_ready (struct sim *sim, const struct machine *machine)
+{
+  return is_ready (sim, machine, false);
+}
+
+bool
+reports_say_proven (struct sim *sim, const struct machine *machine)
+{
+  return is_ready (sim, machine, true);
 }

@@ -280,7 +280,8 @@ has_ended_well (struct sim *sim, const struct machine *active)
   case ACTIVE_NBDKIT: /* T5 */
     return !sim->ram_kept || all->fence == TL_FENCE_COMMAND || all->resets == 0;
   case MOVE:
-    return all->exit_status == TL_DONE;
+    return all->exit_status == TL_DONE &&
+           reports_say_proven (sim, machine_peer (sim, active));
   case MOVE_SLOW:
     return all->exit_status == TL_DONE || all->exit_status == PARTLY;
   case STOP_AND_EXPORT:
@@ -291,8 +292,11 @@ has_ended_well (struct sim *sim, const struct machine *active)
     return node_primary (sim, node_of (sim, machine_peer (sim, active)));
   case MOVE_NAMESAKE:
     return !reports_say_ready (sim, active);
-  case MOVE_NOT_READY:
   case MOVE_FAILS:
+    if (reports_say_proven (sim, active))
+      return false;
+    /* fall through */
+  case MOVE_NOT_READY:
   case MOVE_BUSY:
     return all->exit_status == TL_FAILED || all->exit_status == TL_REFUSED;
   case AGENTS_STOP: /* a late part of a request can end the connection */

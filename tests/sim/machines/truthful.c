@@ -23,19 +23,32 @@ says (const json_t *clients, enum tl_clients state)
   return status_says (clients, "state", tl_clients_word (state));
 }
 
+/* T8: a pool whose log has left the volume is not the agent's. */
+static unsigned
+clients_of_volume (const struct sim *sim)
+{
+  unsigned clients = 0;
+
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (sim->machines.pools[p].log == LOG_USED)
+      clients |= clients_of (sim, p, ~0u, ~0u);
+  return clients;
+}
+
 /* NULL if the report is true. */
 static const char *
 falsehood (struct sim *sim, const struct machine *machine)
 {
   const json_t *clients = reports_own (machine, "clients");
-  unsigned served = clients_served (sim, machine);
+  unsigned expected = clients_of_volume (sim);
+  unsigned served = clients_served (sim, machine) & expected;
 
   if (says (clients, TL_CLIENTS_STOPPED) != machine->stopped)
     return machine->stopped ? "denies a stop" : "reports a stop that is none";
   if (served && (says (clients, TL_CLIENTS_NOT_SERVED) ||
                  status_is_true (clients, "nobody")))
     return "serves, and reports that nobody is served";
-  if (says (clients, TL_CLIENTS_SERVED) && served != clients_expected (sim))
+  if (says (clients, TL_CLIENTS_SERVED) && served != expected)
     return "reports \"served\", and a client is not";
   return NULL;
 }
