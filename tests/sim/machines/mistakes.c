@@ -4,7 +4,8 @@
 #include "service.h"
 
 #define SERIES_GAP (120 * SECOND) /* as a keeper counts failures */
-#define ARRIVES_IN SECOND         /* a report, before the agent's look */
+#define STAYS_BROKEN (240 * SECOND)
+#define ARRIVES_IN SECOND /* a report, before the agent's look */
 
 /* It draws nothing unless it begins, and no other round follows it. */
 bool
@@ -128,6 +129,28 @@ fails_to_import (struct sim *sim, const struct machine *machine)
          !machine_has_pool (sim, machine) && units_are_idle (machine);
 }
 
+/* NFS is configured wrongly, and the pools will return: see mistakes_tick. */
+static void
+misconfigure (struct sim *sim, struct machine *machine, uint64_t until)
+{
+  if (!outages_at_rest (sim, machine) || brake_is_set (sim))
+    return;
+  TRACE (sim, "operator: breaks NFS on %s", machine->name);
+  machine->outage = (struct tl_service_seen){.state = TL_SERVICE_DOWN};
+  machine->outage_until = sim->now + STAYS_BROKEN;
+  if (sim->machines.phase_until < machine->outage_until)
+    sim->machines.phase_until = machine->outage_until;
+}
+
+static bool
+stands_in (struct sim *sim, const struct machine *machine)
+{
+  const struct machine *peer = machine_peer (sim, machine);
+
+  return peer->brake.gave_up && nfs_fails (sim, peer) &&
+         outages_at_rest (sim, machine) && outages_whole (sim);
+}
+
 /* ---- The power command ---- */
 
 static void
@@ -186,8 +209,8 @@ mistakes_check_import (struct sim *sim, const struct process *process,
 void
 mistakes_make (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  static outage *const all[] = {fail_export, unmount, stop_unit, disturb_keeper,
-                                fail_takeover};
+  static outage *const all[] = {fail_export,    unmount,       stop_unit,
+                                disturb_keeper, fail_takeover, misconfigure};
 
   if (sim->machines.fence == TL_FENCE_COMMAND && rng_percent (&sim->rng, 40))
     break_power_command (sim, machine, until);
@@ -203,8 +226,12 @@ mistakes_tick (struct sim *sim, struct machine *machine)
   note_evidence (sim, machine);
   for (enum service service = 0; service < SERVICES; service++)
     tick_keeper (sim, &machine->keepers[service]);
-  if (all->errs && all->phase == PHASE_OUTAGES && !all->stop_until &&
-      fails_to_import (sim, machine) && rng_percent (&sim->rng, 20)) {
+  if (!all->errs || all->phase != PHASE_OUTAGES)
+    return;
+  if (stands_in (sim, machine) && rng_percent (&sim->rng, 3))
+    machine_off (sim, machine, "crashes");
+  if (!all->stop_until && fails_to_import (sim, machine) &&
+      rng_percent (&sim->rng, 20)) {
     stop_services (sim, machine);
     all->stop_until = machine->imports_fail_until + 60 * SECOND;
   }
