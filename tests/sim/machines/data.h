@@ -89,6 +89,7 @@ struct import {
   bool forced, suspended, mounted;
   unsigned keys, mounts, exports; /* sets of shares */
   unsigned removed;               /* from the exports, by mistake */
+  bool may_restore;               /* ... and a move has begun since */
   bool replayed;                  /* the unmounted dataset */
   bool exported;                  /* before this import */
   bool stale;    /* the other machine has written since this one read */

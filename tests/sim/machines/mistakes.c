@@ -34,6 +34,7 @@ static void
 remove_shares (struct import *import, unsigned unshared, unsigned unmounted)
 {
   import->removed |= import->exports & unshared;
+  import->may_restore = false;
   import->exports &= ~unshared;
   import->mounts &= ~unmounted;
 }

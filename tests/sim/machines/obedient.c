@@ -1,5 +1,6 @@
 /* Obedient: while a stop stands, no service starts without a takeover or a
- * command.  What the administrator has unmounted stays unmounted.
+ * command.  What the administrator has withdrawn stays unmounted, and only a
+ * move restores what was removed by mistake.
  */
 #include "service.h"
 
@@ -48,8 +49,11 @@ obedient_tick (struct sim *sim)
     machine->stopped &= node->alive && node_primary (sim, node);
     if (machine->stopped && machine->serving)
       sim_violate (sim, "Obedient: %s serves during a stop", machine->name);
-    for (unsigned p = 0; p < all->n_pools; p++)
-      if (machine->imports[p].removed & machine->imports[p].exports)
+    for (struct import *import = machine->imports;
+         import < machine->imports + POOLS; import++)
+      if (import->may_restore)
+        import->removed &= ~import->exports;
+      else if (import->removed & import->exports)
         sim_violate (sim, "Obedient: %s shares again without a move",
                      machine->name);
     for (unsigned p = 0; p < all->n_pools && machine->serving; p++)

@@ -315,6 +315,8 @@ machine_set_services (enum services_verb verb)
   self.system->records[RECORD_STOPPED][0] =
       verb == SERVICES_START ? NULL : strdup ("");
   self.machine->serving = self.machine->records_stop = verb == SERVICES_START;
+  for (unsigned p = 0; p < POOLS; p++)
+    self.machine->imports[p].may_restore |= verb == SERVICES_STOP;
   if (verb == SERVICES_STOP && self.process->kind == P_JOB)
     self.machine->brake.paused_at = self.sim->now;
   for (enum service service = 0; service < SERVICES; service++)

@@ -170,6 +170,8 @@ units_command (struct sim *sim, struct machine *machine, struct options options)
   if (!takes_command (sim, machine))
     return NULL;
   machine->stopped &= options.dry_run;
+  for (unsigned p = 0; p < POOLS; p++)
+    machine->imports[p].may_restore |= options.take;
   return start (machine, P_COMMAND, options);
 }
 
