@@ -81,6 +81,7 @@ def test_late_mount_hides_nothing():
     a.follow()
     lacks(a, 'tank/home is locked')
     report = a.write('tank/home/report', '')
+    (a.root / 'tank/home/public').mkdir()
     a.write('key', '')
     a.says('loading the key of tank/home has succeeded')
     lacks(a, 'tank/home is not mounted, and would hide the files in /tank/home')
@@ -168,6 +169,21 @@ def test_stop_beside_a_failing_import():
              'the failure is forgotten', WAIT)
 
 
+def test_stopped_unit():
+    """It is started again, unless it has left the configuration."""
+    site = Site(deadline=5)
+    a = site.a
+    plain = a.read('etc/twinlog/slog0.conf')
+    a.write('etc/twinlog/slog0.conf', plain + 'serve-address = 127.0.0.9/8 lo')
+    site.pair.create()
+    a.follow()
+    wait_for(lambda: a.told('restart twinlog-address@'), 'the restart', WAIT)
+    becomes(a, 'not-served', 'address')
+    a.write('etc/twinlog/slog0.conf', plain)
+    becomes(a, 'served')
+    equal(a.told(START), 1, 'starts of the target')
+
+
 def test_holder():
     a = Site(deadline=5, watch_link='eth0').start().a
     hold(a)
@@ -205,4 +221,5 @@ def test_lost_link():
 if __name__ == '__main__':
     pair.main(test_repair, test_late_mount_hides_nothing, test_failed_start,
               test_key_of_no_mount, test_stop_stands,
-              test_stop_beside_a_failing_import, test_holder, test_lost_link)
+              test_stop_beside_a_failing_import, test_stopped_unit,
+              test_holder, test_lost_link)

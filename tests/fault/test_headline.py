@@ -116,7 +116,6 @@ def test_faults():
     action = 'on a, run: zfs load-key tank/locked'
     wait_for(lambda: becomes(b, 'in-part', 'SERVED IN PART by a since TIME')
              == action, action, WAIT)
-    mailed(site, 'SERVED IN PART', action)
     follow(a, action)
     a.says('all datasets of pool tank are served now')
     mounts.zfs(a, 'set keystatus=- keylocation=none tank/locked')

@@ -123,7 +123,7 @@ def test_log_is_added():
         machine.follow()
     site.a.says('nothing is imported')
     pair.check('serves' not in site.a.read('said'), 'a claims to serve')
-    equal(site.a.told('systemctl start twinlog-serving'), 0, 'starts')
+    equal(site.a.told('systemctl start twinlog-serving@'), 0, 'starts')
     site.log.write_text(label)
     site.a.says('this machine serves the pools tank')
     site.settle(site.a)

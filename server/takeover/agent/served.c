@@ -206,7 +206,6 @@ served_report (const struct watcher *w, struct report_draft *draft)
                                    .dataset = served_lacks_dataset (w),
                                    .locked = absent->locked,
                                    .occupied = absent->occupied[0],
-                                   .unshared = absent->unshared,
                                    .retried = w->lacking[0]};
   draft->is.knows_loss = tl_takeover_loss_is_known (&w->a->facts.node);
 }

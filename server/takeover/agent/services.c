@@ -173,23 +173,21 @@ share (struct agent *a)
 }
 
 static bool
-lacks_own_service (const struct agent *a)
+is_stopped (const struct agent *a, enum service service)
 {
   const struct tl_node_config *config = a->node.config;
 
-  return config &&
-         (machine_health (SERVICE_ADDRESS, config->serve_address).is.state ==
-              TL_SERVICE_STOPPED ||
-          machine_health (SERVICE_NFS, config->serve_nfs).is.state ==
-              TL_SERVICE_STOPPED);
+  return config && machine_health (service, service == SERVICE_NFS
+                                                ? config->serve_nfs
+                                                : config->serve_address)
+                           .is.state == TL_SERVICE_STOPPED;
 }
 
 static void
 start (struct agent *a, enum services_verb verb)
 {
   if (!machine_has_services () || !announce (a, "starting the services") ||
-      (machine_set_services (verb) &&
-       (verb == SERVICES_START || !lacks_own_service (a))))
+      machine_set_services (verb))
     return;
   a->start_failed = verb == SERVICES_START;
   a->share_failed = true;
@@ -213,8 +211,11 @@ services_start (struct agent *a)
     shared &= !pool->unmounted || pool->shared;
     started &= !pool->unmounted || pool->started;
   }
-  if (recalled && started && lacks_own_service (a))
-    start (a, SERVICES_START_OWN);
+  if (recalled && started && is_stopped (a, SERVICE_NFS))
+    start (a, SERVICES_RESTART_NFS);
+  if (recalled && started && !a->share_failed &&
+      is_stopped (a, SERVICE_ADDRESS))
+    start (a, SERVICES_RESTART_ADDRESS);
   if (recalled && shared && started)
     return TL_RESULT_DONE;
   if (!recalled) {

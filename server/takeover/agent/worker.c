@@ -93,6 +93,13 @@ is_new (const struct agent *a, unsigned p)
          !a->pools[p].served;
 }
 
+static bool
+has_stopped_service (const struct watcher *w)
+{
+  return w->services[SERVICE_NFS].is.state == TL_SERVICE_STOPPED ||
+         w->services[SERVICE_ADDRESS].is.state == TL_SERVICE_STOPPED;
+}
+
 /* Without takeover=, a refused import waits for an operator or for the node. */
 void
 look_at_duty (struct watcher *w)
@@ -102,12 +109,11 @@ look_at_duty (struct watcher *w)
       t->fence != TL_FENCE_OFF || w->node_changed || w->turn->share_failed;
   struct tl_duty_seen seen = {.retries = w->withdrawn ||
                                          (w->turn->unserved && hopeful),
-                              .pauses = w->now < w->retry.at};
+                              .pauses = w->now < w->retry.at,
+                              .service_stopped = has_stopped_service (w)};
 
   for (unsigned p = 0; p < t->n_pools; p++)
     seen.new_pool |= is_new (w->a, p);
-  for (enum service s = 0; s < SERVICES; s++)
-    seen.service_stopped |= w->services[s].is.state == TL_SERVICE_STOPPED;
   t->host.disturbed = machine_has_record (RECORD_DISTURBED, 0);
   tl_takeover_note_duty (t, seen, w->now);
 }
@@ -139,6 +145,9 @@ start_worker (struct watcher *w, enum tl_goal goal)
 static void
 note_attempt (struct watcher *w, const struct attempt_result *result)
 {
+  /* The file may no longer have that service, without a reload. */
+  if (has_stopped_service (w))
+    node_configure (w->a);
   w->obstacle = result->obstacle;
   w->turn->share_failed = result->share_failed;
   w->turn->waits = result->waits;

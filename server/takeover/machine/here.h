@@ -84,6 +84,9 @@ struct outcome import_list (const struct import_order *order,
 int blank_log_open (const char *path, uint64_t pool, uint64_t leaf);
 void blank_log_close (const char *path, int device);
 
+/* mounts.c: has POINT a file?  Mounts below it leave empty directories. */
+bool mounts_would_hide (const char *point);
+
 /* mounts_remote.c: neither looks at a mountpoint itself. */
 unsigned mounts_count_at (const char *point);
 void mounts_detach_remote (const struct file_systems *all);

@@ -119,15 +119,34 @@ needs_clear (struct needs *needs)
   json_decref (needs->shared);
 }
 
+/* ZFS may remove the directory of an unmounted dataset. */
+static const char *
+resolve (const char *point, char real[PATH_MAX])
+{
+  const char *name = strrchr (point, '/');
+  char parent[PATH_MAX];
+
+  if (point[0] != '/')
+    return point;
+  if (realpath (point, real))
+    return real;
+  snprintf (parent, sizeof parent, "%.*s", (int)(name - point), point);
+  if (!realpath (parent, real) || strlen (real) + strlen (name) >= PATH_MAX)
+    return point;
+  return strcat (real, name);
+}
+
 static struct tl_mount
 facts_of (const struct file_system *one, const json_t *table,
           const struct needs *needs)
 {
-  const char *own = here.settings.config.serve_nfs ?: "";
+  char buffer[PATH_MAX];
+  const char *own = here.settings.config.serve_nfs ?: "",
+             *real = resolve (one->point, buffer);
   bool exported = json_object_get (needs->ways, one->point) ||
-                  require_nearest (needs->crossed, one->point, NULL);
+                  json_object_get (needs->ways, real) ||
+                  require_nearest (needs->crossed, real, NULL);
   struct tl_mount facts = one->facts;
-  char real[PATH_MAX];
 
   facts.locked = one->locked;
   facts.declared = one->nfs || exported;
@@ -136,8 +155,7 @@ facts_of (const struct file_system *one, const json_t *table,
   facts.exported = facts.mounted && !is (one->point, own) &&
                    (exported || one->smb || (one->nfs && !needs->shared));
   if (facts.manual && facts.mounted) {
-    const json_t *entry =
-        json_object_get (table, realpath (one->point, real) ?: one->point);
+    const json_t *entry = json_object_get (table, real);
 
     facts.in_place = is (require_text (entry, 0), one->name);
     facts.readonly = json_is_true (json_array_get (entry, 1));
@@ -179,7 +197,7 @@ machine_explain_absence (const struct dataset *dataset, struct absence *into)
 
   if (!dataset->mount.mounted &&
       (dataset->mount.automatic || dataset->mount.manual) &&
-      host_has_entries (dataset->point) != TL_NO)
+      mounts_would_hide (dataset->point))
     snprintf (into->occupied, sizeof into->occupied, "%s", dataset->point);
   if (!dataset->mount.locked)
     return;

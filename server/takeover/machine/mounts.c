@@ -3,6 +3,9 @@
 #include "machine/zfs/file_systems.h"
 #include "serve/exports.h"
 
+#include <errno.h>
+#include <ftw.h>
+
 #define AT_ONCE 8 /* commands */
 
 /* ---- The plan ---- */
@@ -168,6 +171,20 @@ run_for_due (struct file_system *first, unsigned n, bool share, char *missing)
   free (words);
 }
 
+static int
+is_file (const char *path, const struct stat *st, int type, struct FTW *at)
+{
+  return type != FTW_D;
+}
+
+bool
+mounts_would_hide (const char *point)
+{
+  int found = nftw (host_path ("%s/", point), is_file, 8, FTW_PHYS);
+
+  return found > 0 || (found == -1 && errno != ENOENT);
+}
+
 /* Set DUE, and clear WANTED unless it stays owed.  No boot would mount a
  * dataset that has both canmount=noauto and a passphrase.
  */
@@ -201,7 +218,7 @@ judge (const struct file_systems *all, struct file_system *one,
           "%s is not mounted, since it would hide %s: unmount that, and then "
           "mount both",
           one->name, lower);
-  else if (one->late && host_has_entries (one->point) != TL_NO)
+  else if (one->late && mounts_would_hide (one->point))
     lack (missing, "%s is not mounted, since it would hide the files in %s",
           one->name, one->point);
   else

@@ -18,14 +18,16 @@ machine_has_services (void)
 static bool
 tell_systemd (enum services_verb verb)
 {
-  /* The mode "fail" keeps a start from cancelling a stop.  The address requires
-   * NFS.
+  /* The mode "fail" keeps a start from cancelling a stop.  A unit that has
+   * started without its parameter is active, and needs a restart.
    */
   static const struct {
     const char *verb, *unit, *type, *option;
   } commands[] = {
       [SERVICES_START] = {"start", "serving", "target"},
-      [SERVICES_START_OWN] = {"start", "address", "service", "--job-mode=fail"},
+      [SERVICES_RESTART_NFS] = {"restart", "nfs", "service", "--job-mode=fail"},
+      [SERVICES_RESTART_ADDRESS] = {"restart", "address", "service",
+                                    "--job-mode=fail"},
       [SERVICES_EXPECT_STOP] = {"start", "serving-stop", "service",
                                 "--job-mode=fail"},
       [SERVICES_STOP] = {"stop", "serving", "target"},

@@ -158,8 +158,7 @@ publish (struct keepers *all)
   const char *fault;
 
   for (unsigned i = 0; i < all->n; i++)
-    serves |= keeper_state (&all->at[i], &fault) == TL_SERVICE_UP &&
-              health_failures (&all->at[i].losses) < TL_FAILURES;
+    serves |= keeper_state (&all->at[i], &fault) == TL_SERVICE_UP;
   for (struct keeper *k = all->at; k < all->at + all->n; k++) {
     enum tl_service_state state = keeper_state (k, &fault);
 
@@ -176,7 +175,7 @@ publish (struct keepers *all)
       worst = k;
     }
   }
-  is.partial = serves && (worst || is.failures >= TL_FAILURES);
+  is.partial = serves && worst;
   if (worst)
     describe (all, worst, faults, detail, sizeof detail);
   health_write_addresses (

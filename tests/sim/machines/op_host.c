@@ -299,7 +299,7 @@ machine_set_services (enum services_verb verb)
 {
   if (verb == SERVICES_EXPECT_STOP)
     return expect_stop ();
-  if (verb == SERVICES_START_OWN)
+  if (verb == SERVICES_RESTART_NFS || verb == SERVICES_RESTART_ADDRESS)
     verb = SERVICES_START;
   if (verb != SERVICES_START)
     decisions_check_stop ();

@@ -86,6 +86,10 @@ parse (char *const *field, const json_t *notes)
                 .mounted = is (field[MOUNTED], "yes"),
                 .note = number_in (notes, field[NAME])}};
 
+  /* ZFS keeps the slash of mountpoint=/data/. */
+  for (char *end = strchr (field[POINT], '\0');
+       end > field[POINT] + 1 && *--end == '/';)
+    *end = '\0';
   for (const char *at = one.point; *at; at++)
     one.depth += at[0] == '/' && at[1];
   return one;

@@ -57,6 +57,7 @@ START_TEST (declared_dataset_is_missed)
       is_missing (.manual = true, .declared = true, .note = TL_MOUNT_YES));
   ck_assert (is_missing (.mounted = true, .unshared = true));
   ck_assert (!is_missing (.automatic = true));
+  note_is (NO, .automatic = true, .declared = true, .has_twin = true);
   ck_assert (!is_missing (.declared = true, .note = TL_MOUNT_YES));
   ck_assert (!is_missing (.manual = true, .declared = true));
 

@@ -107,8 +107,6 @@ static const struct {
      "tank: SERVED IN PART by a since 11:57", "zfs load-key 'tank/a b'"},
     {LACKS ("in-part", "dataset", ""), "", "in-part",
      "tank: SERVED IN PART by a since 11:57", "run: twinlog move v --take"},
-    {LACKS ("in-part", "dataset", ",'unshared':true"), "", "in-part",
-     "tank: SERVED IN PART by a since 11:57", "sharenfs=off"},
     {LACKS ("in-part", "dataset", ",'occupied':true"), "", "in-part",
      "tank: SERVED IN PART by a since 11:57", "A dataset is missing"},
     {LACKS ("in-part", "dataset", ",'locked':'tank/$(reboot)'"), "", "in-part",
