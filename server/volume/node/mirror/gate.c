@@ -201,6 +201,13 @@ failed (struct tl_conn *conn)
     tl_lock (conn->node);
     tl_step (conn->node, &event);
     tl_send_and_unlock (conn->node);
+  } else if (conn->dialled && conn->node->gate.attempt == 0) {
+    /* A peer that is stopping also ends a handshake, so only a second failure
+     * is worth a warning.
+     */
+    conn->node->gate.attempt++;
+    tl_conn_end (conn);
+    return;
   }
   refuse (conn, facts->failure);
 }
