@@ -100,7 +100,6 @@ disk_stored (struct sim *sim, struct node *node, bool ok)
     node->stored_id = node->record.view.id;
   }
   sim_count (sim, ok ? T_RECORDS : T_RECORDS_FAILED);
-  sim->spools.of[node->index].store_failed = !ok;
   node->storing = false;
   event.stored.ok = ok;
   event.stored.reason = ok ? NULL : "no space left on device";

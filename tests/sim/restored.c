@@ -73,19 +73,6 @@ check_closed (struct sim *sim, struct node *node, const struct tl_view *view,
   }
 }
 
-/* S15: may NODE answer without its spool?  check_closed still applies. */
-static bool
-is_unrecorded (struct sim *sim, struct node *node)
-{
-  struct spool *spool = &sim->spools.of[node->index];
-
-  if ((!node->storing && !spool->store_failed) ||
-      node_status (sim, node)->spool != TL_SPOOL_FAILED)
-    return false;
-  spool->outdated = spool->copies[spool->durable].moment.id;
-  return true;
-}
-
 /* Of two members each may be behind with its spool for so long, while it gives
  * its word for what it has.
  */
@@ -100,12 +87,6 @@ restored_relied (struct sim *sim, struct node *node)
   if (!spool->there || !node_member (node) ||
       (copy->lacks != 0 && node->frozen_until > copy->lacks))
     return;
-  if (is_unrecorded (sim, node)) {
-    if (counts (node, copy, view) && copy->lacks != 0 &&
-        sim->now > copy->lacks + lag)
-      sim_count (sim, T_UNRECORDED);
-    return;
-  }
   spool->answered = sim->now;
   if (lag != 0 && counts (node, copy, view) && copy->lacks != 0 &&
       view->n_members == 2 && sim->now > copy->lacks + lag)
@@ -155,8 +136,7 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
   if (!alone && other->gone_view != view->id)
     check_closed (sim, other, view, op, read);
   if ((alone || away || uses->spool_lag == 0) && counts (node, copy, view) &&
-      ((alone && !copy->moment.closed) || !holds (sim, copy, op, read)) &&
-      !is_unrecorded (sim, node))
+      ((alone && !copy->moment.closed) || !holds (sim, copy, op, read)))
     sim_violate (sim, "S5: %s answers %s%s, which its spool has not",
                  node->name, sim_op_text (op), alone ? " alone" : "");
   if (!read && uses->spool_required &&
@@ -284,9 +264,7 @@ check_loss (struct sim *sim, struct node *node, const struct seen *seen,
             const struct seen *rival)
 {
   const struct spools *spools = &sim->spools;
-  const struct spool *spool = &spools->of[node->index];
-  uint64_t answered = spool->answered, newest = 0;
-  bool outdated = spool->outdated == spool->copies[spool->durable].moment.id;
+  uint64_t answered = spools->of[node->index].answered, newest = 0;
   struct oracle *oracle = &sim->oracle;
   bool lost = false;
 
@@ -304,8 +282,7 @@ check_loss (struct sim *sim, struct node *node, const struct seen *seen,
                    "S1: %s serves a mixture: version %u is missing, which was "
                    "known when one was issued that is there",
                    node->name, i + 1);
-    if (!outdated &&
-        (spools->lag == 0 || version->known + spools->lag + SLACK < answered))
+    if (spools->lag == 0 || version->known + spools->lag + SLACK < answered)
       sim_violate (sim,
                    "S7: %s serves without version %u, which was known %.1f ms "
                    "before its last word",

@@ -60,8 +60,7 @@ spool_reset (struct sim *sim)
     spool->generation = 0;
     spool->work = SPOOL_IDLE;
     spool->reading = spool->restored = spool->consent = spool->away = false;
-    spool->answered = spool->outdated = 0;
-    spool->store_failed = false;
+    spool->answered = 0;
   }
   if (!spools->wanted)
     return;
@@ -243,7 +242,7 @@ written (struct sim *sim, struct node *node, bool ok)
 }
 
 /* The disk with the spool and the state file dies for long.  In half of the
- * cases the connection breaks too, so that the next moment is closed (S16).
+ * cases the connection breaks too, so that the next moment is closed.
  */
 static void
 disk_dies (struct sim *sim, struct node *node)

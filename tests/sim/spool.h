@@ -46,8 +46,6 @@ struct spool {
   bool consent;   /* an operator accepts that the last writes are missing */
   bool connected; /* ... who saw both nodes */
 
-  bool store_failed; /* the last write of the state file */
-  uint64_t outdated; /* id of a spool without which its node has answered */
   uint64_t answered; /* time of the last word that relied on it */
   bool away;         /* the machine is off until the faults cease */
 };

@@ -56,7 +56,6 @@ static const struct {
     {T_SPOOLS_HANG, "spools that hang until the node dies", false},
     {T_MOMENTS_LANDED, "crashes with a moment under way that landed", false},
     {T_UNREADABLE, "spools that cannot be read at a start", false},
-    {T_UNRECORDED, "answers beside a dead spool and state file", false},
     {T_ROLLED_BACK, "spools rolled back to a backup", false},
     {T_UNKNOWN_SWAPPED, "answers unknown, swapped", false},
     {T_UNKNOWN_NOT_SWAPPED, "answers unknown, not swapped", false},

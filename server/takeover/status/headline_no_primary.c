@@ -88,8 +88,7 @@ plain_without_primary (struct draft *d)
             lossless ? "only the spool has the writes"
                      : "the last acknowledged writes may be lost");
     ACTION (d, "%son %s, run: twinlog failover %s --accept-loss",
-            lossless ? "" : "only giving up those writes helps; ", d->here,
-            d->volume);
+            lossless ? "" : "to give up those writes, ", d->here, d->volume);
   } else
     follow_advice (d);
 }

@@ -92,7 +92,7 @@ spool_has (const struct tl_core *c, uint64_t change)
 {
   const struct tl_moment *moment = counted (c);
 
-  return moment == NULL || unrecorded_passes (c) ||
+  return moment == NULL ||
          ((moment->closed || !is_only_member (c)) && moment->changes >= change);
 }
 
@@ -110,8 +110,6 @@ spool_lets (const struct tl_core *c, uint64_t change)
     return spool_has (c, change);
   if (c->spool.maybe_closed)
     return false;
-  if (unrecorded_passes (c))
-    return true;
   if (allowed_lag (c) == 0 && moment->changes < change)
     return false;
   return c->config.spool_lag == 0 || moment->changes == c->spool.changes ||
@@ -244,7 +242,6 @@ bool
 tl_core_moment (struct tl_core *c, uint64_t now, struct tl_moment *moment)
 {
   uint64_t id = c->record.spool;
-  bool quiet = is_quiet (c) && (c->stopped || !unrecorded_passes (c));
 
   if (!is_member (c))
     return false;
@@ -254,7 +251,7 @@ tl_core_moment (struct tl_core *c, uint64_t now, struct tl_moment *moment)
                                .view = c->record.view.number,
                                .position = c->kept->position,
                                .changes = c->spool.changes,
-                               .closed = id == c->record.spool && quiet};
+                               .closed = id == c->record.spool && is_quiet (c)};
   moment->lossless = lossless_wanted (c);
   c->spool.maybe_lossless = c->spool.maybe_lossless || moment->lossless;
   c->spool.next = *moment;
@@ -325,7 +322,7 @@ is_due (const struct tl_core *c)
 
   if (!follows (c) || lossless_outdated (c))
     return true;
-  if (alone && !unrecorded_passes (c))
+  if (alone)
     return is_behind (c) || !c->spool.last.closed;
   if (c->spool.maybe_closed && !is_quiet (c))
     return true;

@@ -404,7 +404,7 @@ struct tl_core {
     uint64_t retry_at;
     uint64_t record_by;  /* S15: the record is late from then on; 0: none due */
     bool unrecorded;     /* ... and the state file is the cause */
-    uint64_t away_until; /* S16: no connection is made before */
+    uint64_t away_until; /* no connection is made before */
     enum tl_spool_state reported; /* to the peer, in this session */
     bool warned; /* the log says that the data is in RAM only */
     char trouble[256];

@@ -1,27 +1,19 @@
 /* The spool has failed, and the state file cannot record that, as when they
- * share a disk: rules S15 and S16 of twinlog-views(7).
+ * share a disk: rule S15 of twinlog-views(7).
  */
 #include "internal.h"
 
 /* For so many deadlines the disk may merely be slow. */
 #define SLOW_DEADLINES 3u
 
-/* S15.  The checkpoint stays valid, but without a mark it does not claim to
- * have every write.
+/* Do writes wait until one of the two can be written again?  An answer would
+ * leave an outdated checkpoint that the next start takes for valid (S6).
  */
-bool
-unrecorded_passes (const struct tl_core *c)
-{
-  return c->spool.left_out && c->spool.unrecorded && !c->spool.maybe_closed &&
-         !c->spool.maybe_lossless;
-}
-
-/* Do writes wait until one of the two can be written again? */
 bool
 unrecorded_blocks (const struct tl_core *c)
 {
   return c->spool.unrecorded && (c->spool.failed || c->spool.stuck) &&
-         !unrecorded_passes (c) && !tl_view_marked (&c->record.view);
+         !tl_view_marked (&c->record.view);
 }
 
 bool
@@ -37,7 +29,7 @@ absence (const struct tl_core *c)
   return c->config.deadline + arbitrated_limit (c);
 }
 
-/* S16.  NEVER: the peer would not be promoted, or would not serve either. */
+/* NEVER: the peer would not be promoted, or would not serve either. */
 static uint64_t
 gives_way_at (const struct tl_core *c)
 {
@@ -57,7 +49,6 @@ gives_way_at (const struct tl_core *c)
 void
 unrecorded_pump (struct tl_core *c)
 {
-  bool passed = unrecorded_passes (c);
   bool storing = c->agree.stage == STAGE_STORE_PROPOSAL ||
                  c->agree.stage == STAGE_STORE_VIEW;
 
@@ -70,13 +61,6 @@ unrecorded_pump (struct tl_core *c)
     c->spool.record_by = c->now + c->config.deadline / 3;
   c->spool.unrecorded = c->spool.left_out && c->now >= c->spool.record_by &&
                         (storing || c->store_failed);
-  if (!passed && unrecorded_passes (c)) {
-    say_as (c, TL_ERROR,
-            "the state file does not record the bypass of the spool either: "
-            "continuing in RAM, and the spool's checkpoint becomes outdated");
-    c->recheck = true;
-    target_ack (c);
-  }
   /* To the rules this is a cut link, so the role stays if the peer fails. */
   if (c->now >= gives_way_at (c)) {
     c->spool.away_until = c->now + absence (c);

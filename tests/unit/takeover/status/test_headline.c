@@ -173,7 +173,7 @@ static const struct {
      "v: NOT SERVED by a or b", "=on b, run: twinlog failover v"},
     {PLAIN_SECONDARY, "'peer-disk-state':'Empty','may-accept-loss':true",
      "not-served", "v: NOT SERVED by a or b",
-     "=only giving up those writes helps; on a, run: twinlog failover v "
+     "=to give up those writes, on a, run: twinlog failover v "
      "--accept-loss"},
     {PLAIN_SECONDARY, "'peer-disk-state':'Empty'," ADVICE ("force"),
      "not-served", "v: NOT SERVED by a or b", "\"No node has all the data\""},

@@ -429,7 +429,7 @@ START_TEST (create_over_kept_content)
   cluster_start (&c, 1);
   cluster_pass (&c, DEADLINE);
   ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_CREATE, 0), TL_FAILED);
-  ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 0), "the RAM of node b"));
+  ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 0), "on b, its RAM"));
   ck_assert_ptr_nonnull (
       strstr (cluster_reply (&c, 0), "remove the files of store="));
   cluster_free (&c);
