@@ -179,6 +179,7 @@ proved (struct tl_conn *conn)
     refuse (conn, "the keys of this node changed meanwhile");
     return;
   }
+  gate->has_met = true;
   if (conn->dialled)
     gate->attempt = 0;
   else
@@ -201,11 +202,9 @@ failed (struct tl_conn *conn)
     tl_lock (conn->node);
     tl_step (conn->node, &event);
     tl_send_and_unlock (conn->node);
-  } else if (conn->dialled && conn->node->gate.attempt == 0) {
-    /* A peer that is stopping also ends a handshake, so only a second failure
-     * is worth a warning.
-     */
-    conn->node->gate.attempt++;
+  } else if (conn->dialled && conn->node->gate.has_met) {
+    /* A peer that is stopping also ends a handshake, and is no stranger. */
+    conn->node->gate.has_met = false;
     tl_conn_end (conn);
     return;
   }

@@ -24,7 +24,8 @@ struct tl_gate {
   bool strict;          /* no plain peer, even if the pin would admit one */
   struct tl_strangers strangers;
   unsigned attempt; /* dials that failed in a row: the next takes another key */
-  uint64_t spent;   /* time, until when strangers have had their handshakes */
+  bool has_met; /* a handshake has succeeded, and no dialled one failed since */
+  uint64_t spent; /* time, until when strangers have had their handshakes */
 
   /* The thread that computes the steps of handshakes, once there is one.  Those
    * of libuv may all wait for a disk that hangs.
