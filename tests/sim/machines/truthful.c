@@ -23,14 +23,15 @@ says (const json_t *clients, enum tl_clients state)
   return status_says (clients, "state", tl_clients_word (state));
 }
 
-/* T8: a pool whose log has left the volume is not the agent's. */
+/* T8: a pool whose log has left the volume, or that is forgotten, is not the
+ * agent's. */
 static unsigned
 clients_of_volume (const struct sim *sim)
 {
   unsigned clients = 0;
 
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
-    if (sim->machines.pools[p].log == LOG_USED)
+    if (sim->machines.pools[p].log == LOG_USED && !sim->machines.pools[p].gone)
       clients |= clients_of (sim, p, ~0u, ~0u);
   return clients;
 }
