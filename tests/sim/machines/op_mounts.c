@@ -60,8 +60,8 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
     lack (missing, "zfs does not list the datasets of pool %s", order->pool);
     return (struct mount_result){0};
   }
-  /* After a failed export as after an import, only a note keeps it away. */
-  if (order->before)
+  /* Only a note keeps it from a command, or after a failed export. */
+  if (order->before || !self.process->options.follow)
     pool_of (order->pool)->withdrawn &= pool->noted;
   noted = order->follows_notes ? pool->noted : 0;
   wanted = pool->shares & (~noted | shares_in (order->before)) &

@@ -133,8 +133,12 @@ refuse (struct tl_conn *conn, const char *reason)
 {
   struct tl_node *node = conn->node;
 
-  tl_gate_stranger (node, conn->dialled ? &conn->listed : &conn->from,
-                    conn->dialled, reason);
+  /* A peer that is stopping also ends one handshake, and is no stranger. */
+  if (conn->dialled && node->gate.has_met)
+    node->gate.has_met = false;
+  else
+    tl_gate_stranger (node, conn->dialled ? &conn->listed : &conn->from,
+                      conn->dialled, reason);
   tl_conn_end (conn);
   node->gate.attempt += conn->dialled;
   if (conn->dialled && !conn->renews) {
@@ -202,11 +206,6 @@ failed (struct tl_conn *conn)
     tl_lock (conn->node);
     tl_step (conn->node, &event);
     tl_send_and_unlock (conn->node);
-  } else if (conn->dialled && conn->node->gate.has_met) {
-    /* A peer that is stopping also ends a handshake, and is no stranger. */
-    conn->node->gate.has_met = false;
-    tl_conn_end (conn);
-    return;
   }
   refuse (conn, facts->failure);
 }
