@@ -149,7 +149,11 @@ def test_takeover():
     b.names(WARNING, "removing the peer's key")
     equal(b.levels('pool tank is not imported', 2)[:2], [ERROR, INFO],
           'an attempt and its repetition')
-    b.names(ERROR, 'tank: not served')
+    # Before its promotion, b cannot know that nobody serves.
+    outage = ('tank: not served', 'full service has not been confirmed')
+    equal(wait_for(lambda: [level for level, _, line in b.entries()
+                            if any(text in line for text in outage)],
+                   'the outage is logged', WAIT, 0.3)[0], ERROR, 'its level')
     b.names(WARNING, 'an alert is not sent yet')
     (b.root / 'fail-import').unlink()
     b.names(WARNING, 'took over from a')
