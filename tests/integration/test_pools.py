@@ -120,10 +120,10 @@ def test_not_mounted():
     for attempts in (1, 2):
         a.fail_over('--pool', 'tank', expect=PARTLY, says=['tank/full'])
         pair.equal(shared(a), attempts, 'shared')
-    a.write('mount--a', 'exit 0')
+    a.write('mount-tank/full', 'exit 0')
     a.fail_over('--pool', 'tank', expect=DONE)
     pair.equal([a.told('zfs mount tank'), a.told('zfs mount tank/full')],
-               [2, 2], 'what was to be mounted')
+               [3, 3], 'what was to be mounted')
 
 
 def test_imported_meanwhile():

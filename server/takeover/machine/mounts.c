@@ -62,18 +62,23 @@ find_lower (const struct file_systems *all, const struct file_system *upper,
 }
 
 /* A dataset above LOWER that is still to be mounted, or NULL.  It could not be
- * mounted later without hiding LOWER.
+ * mounted later without hiding LOWER, unless a mount lies between them already.
  */
 static const char *
 find_upper (const struct file_systems *all, const struct file_system *lower,
             bool only_locked)
 {
+  const char *upper = NULL;
+
   for (const struct file_system *one = all->at; one->depth < lower->depth;
        one++)
     if (one->wanted && (one->locked || !only_locked) &&
         host_is_below (lower->point, one->point))
-      return one->name;
-  return NULL;
+      upper = one->name;
+    else if (upper && one->facts.mounted &&
+             host_is_below (lower->point, one->point))
+      upper = NULL;
+  return upper;
 }
 
 /* Whether zfs mount -a, and then zfs share -a, would do only what is wanted.
@@ -182,7 +187,7 @@ mounts_would_hide (const char *point)
 {
   int found = nftw (host_path ("%s/", point), is_file, 8, FTW_PHYS);
 
-  return found > 0 || (found == -1 && errno != ENOENT);
+  return found > 0 || (found == -1 && errno != ENOENT && errno != ENOTDIR);
 }
 
 /* Set DUE, and clear WANTED unless it stays owed.  No boot would mount a
