@@ -153,7 +153,7 @@ def removed(debian, both):
     for path in [*kept[::2], *records]:
         pair.contains(output, [f'deleted {path}'], 'apt-get purge')
         pair.check(not debian.has(path), f'{path} is still there')
-    for path in kept[1::2] + foreign:
+    for path in [*kept[1::2], f'{kept[3]}.saved', *foreign]:
         pair.check(debian.has(path), f'the purge deleted {path}')
         os.unlink(debian.path(path))
 
