@@ -2,6 +2,7 @@
  * the last view in which it had each, and its last reset.
  */
 #include "agent/watcher.h"
+#include "lib/cleanup.h"
 #include "machine/pools_file.h"
 
 #include <errno.h>
@@ -42,8 +43,8 @@ char *
 claims_format (const struct watcher *w)
 {
   const struct agent *a = w->a;
-  json_t *pools = json_array (), *all;
-  char *text;
+  json_t *pools = json_array ();
+  json_auto_t *all = NULL;
 
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     json_array_append_new (pools, entry_json (pool_entry_of (a, p),
@@ -51,9 +52,7 @@ claims_format (const struct watcher *w)
   all = json_pack ("{s:i, s:o, s:I, s:o}", "version", POOLS_FILE_VERSION, "key",
                    tl_decimal_json (a->keys.own), "reset",
                    (json_int_t)w->reset_at, "pools", pools);
-  text = json_dumps (all, JSON_INDENT (2));
-  json_decref (all);
-  return text;
+  return json_dumps (all, JSON_INDENT (2));
 }
 
 /* A file that is damaged, or of a volume that was created again, proves
@@ -62,11 +61,9 @@ claims_format (const struct watcher *w)
 static bool
 load (struct agent *a, struct pools_file *file)
 {
-  char *text = machine_load (RECORD_POOLS, 0);
-  bool exists = text != NULL;
+  AUTO_FREE char *text = machine_load (RECORD_POOLS, 0);
 
   pools_file_parse (text, file);
-  free (text);
   for (unsigned i = 0; i < file->n && file->key == a->keys.own; i++) {
     struct pool_entry entry = entry_of_json (file->pools[i].entry);
     int p = a->facts.task.named ? pools_find (a, entry.guid)
@@ -78,28 +75,26 @@ load (struct agent *a, struct pools_file *file)
     /* An agent that restarts beside a suspended pool may get no GUID. */
     a->pool_facts[p].identified |= a->pool_facts[p].memory.claim != 0;
   }
-  return exists;
+  return text != NULL;
 }
 
 void
 claims_recall (struct agent *a)
 {
-  struct pools_file file;
+  AUTO (pools_file_clear) struct pools_file file = {};
 
   load (a, &file);
-  pools_file_clear (&file);
 }
 
 void
 claims_load (struct watcher *w)
 {
-  struct pools_file file;
+  AUTO (pools_file_clear) struct pools_file file = {};
   bool exists = load (w->a, &file);
 
   w->reset_at = machine_has_record (RECORD_RESET, 0) ? 0 : file.reset_at;
   w->survey_stale = true; /* it has begun without these pools and spares */
   w->stored = exists ? strdup ("") : claims_format (w);
-  pools_file_clear (&file);
 }
 
 bool

@@ -1,5 +1,6 @@
 /* The steps of the fence: F1 to F7 of twinlog-agent(7). */
 #include "agent/agent.h"
+#include "lib/cleanup.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -17,12 +18,11 @@ fence_scan (struct agent *a, unsigned p)
   bool scans = !a->pools[p].fresh;
 
   for (bool first = true; scans; first = false) {
-    struct scan scan = {0};
+    AUTO (scan_clear) struct scan scan = {0};
     bool complete;
 
     machine_scan (refresh, SCAN_LIMIT, &scan);
     complete = pool_take_disks (a, p, &scan);
-    scan_clear (&scan);
     scans = first && refresh &&
             (machine_refresh_sizes (&a->pools[p].is, SCAN_LIMIT) ||
              (!complete && a->beside_survey));
@@ -167,8 +167,8 @@ fence_disks (struct agent *a, struct tl_decision decision)
   };
   const char *doing = steps[decision.step].doing;
   struct labelled *pool = &a->pools[decision.pool].is;
-  enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use);
+  AUTO_FREE enum tl_result *results = allocate (pool->n, sizeof *results);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
   bool watches = a->facts.task.goal == TL_GOAL_WATCH, all = true;
   int64_t limit = DISK_LIMIT;
   unsigned n = 0;
@@ -200,7 +200,5 @@ fence_disks (struct agent *a, struct tl_decision decision)
   if (decision.step != TL_STEP_GIVE_BACK)
     name_weak_disks (pool, steps[decision.step].command, use);
   tl_takeover_done (&a->facts, decision, TL_RESULT_DONE, results);
-  free (results);
-  free (use);
   return all;
 }

@@ -1,5 +1,6 @@
 /* The record of a loss of writes, until an operator acknowledges it. */
 #include "agent/loss.h"
+#include "lib/cleanup.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,11 +14,10 @@
 bool
 loss_read (enum record which, char text[LOSS_SIZE])
 {
-  char *all = machine_load (which, 0);
+  AUTO_FREE char *all = machine_load (which, 0);
 
   snprintf (text, LOSS_SIZE, "%s", all ?: "");
   text[strcspn (text, "\n")] = '\0';
-  free (all);
   return text[0];
 }
 
@@ -57,17 +57,15 @@ is_of_pools (const struct agent *a, const char *dataset)
 void
 loss_look_at_replays (struct agent *a)
 {
-  char *stored = machine_load (RECORD_REPLAYS, 0), *failed, *rest;
+  AUTO_FREE char *stored = machine_load (RECORD_REPLAYS, 0);
   uint64_t cursor = stored ? strtoull (stored, NULL, 10) : 0;
+  AUTO_FREE char *failed = machine_failed_replays (&cursor);
   char names[160] = "", before[LOSS_SIZE], text[2 * LOSS_SIZE + 64];
   unsigned n = 0;
 
-  rest = failed = machine_failed_replays (&cursor);
-  for (const char *name; (name = strsep (&rest, "\n"));)
+  for (char *rest = failed, *name; (name = strsep (&rest, "\n"));)
     if (name[0] && is_of_pools (a, name) && n++ == 0)
       snprintf (names, sizeof names, "%s", name);
-  free (failed);
-  free (stored);
   if (n == 0)
     return;
   snprintf (a->loss.replay, sizeof a->loss.replay,

@@ -1,5 +1,6 @@
 /* The steps of an attempt that accepts the loss of the log. */
 #include "agent/loss.h"
+#include "lib/cleanup.h"
 
 #include <string.h>
 
@@ -131,19 +132,16 @@ bool
 loss_allows_mount (struct agent *a, unsigned p)
 {
   const char *name = a->pools[p].is.name;
-  struct listing listing;
-  bool retired;
+  AUTO (listing_clear) struct listing listing = {};
 
-  if (!tl_takeover_may_drop_log (&a->facts))
+  if (!tl_takeover_may_drop_log (&a->facts) ||
+      (machine_list (false, &listing) && !misses_log (name, &listing)))
     return true;
-  retired = machine_list (false, &listing) && !misses_log (name, &listing);
-  listing_clear (&listing);
-  if (!retired)
-    lack (a->missing,
-          "the services stay stopped, since pool %s may still have its lost "
-          "log: see zpool status",
-          name);
-  return retired;
+  lack (a->missing,
+        "the services stay stopped, since pool %s may still have its lost "
+        "log: see zpool status",
+        name);
+  return false;
 }
 
 /* False with FAILURE. */
@@ -161,7 +159,7 @@ change (struct agent *a, enum dataset_verb verb, const struct dataset *one)
 static void
 note_stale_headers (struct agent *a, unsigned p)
 {
-  struct datasets all;
+  AUTO (datasets_clear) struct datasets all = {};
 
   machine_load_keys (a->pools[p].is.name, a->missing);
   if (!machine_datasets (a->pools[p].is.name, &all))
@@ -172,14 +170,13 @@ note_stale_headers (struct agent *a, unsigned p)
         !change (a, DATASET_NOTE_STALE, one))
       lack (a->missing, "%s may keep the header of the lost log: %s", one->name,
             a->failure);
-  datasets_clear (&all);
 }
 
 /* ZFS does not say which datasets it objects to.  True if any was reset. */
 static bool
 reset_headers (struct agent *a, unsigned p)
 {
-  struct datasets all;
+  AUTO (datasets_clear) struct datasets all = {};
   bool any = false;
 
   tl_log (TL_WARNING, "resetting the intent logs of pool %s",
@@ -196,7 +193,6 @@ reset_headers (struct agent *a, unsigned p)
             a->failure);
     change (a, DATASET_NOTE_STALE, one);
   }
-  datasets_clear (&all);
   return any;
 }
 
@@ -210,7 +206,7 @@ discard (struct agent *a, unsigned p, bool drops)
   const char *name = a->pools[p].is.name;
   bool keeps = machine_keeps_headers (), faulted;
   char refusal[sizeof a->failure];
-  struct listing listing;
+  AUTO (listing_clear) struct listing listing = {};
 
   if (drops && keeps)
     note_stale_headers (a, p);
@@ -218,7 +214,6 @@ discard (struct agent *a, unsigned p, bool drops)
     return true;
   memcpy (refusal, a->failure, sizeof refusal);
   faulted = machine_list (true, &listing) && !misses_log (name, &listing);
-  listing_clear (&listing);
   if (faulted && keeps && reset_headers (a, p) && logs_discard (a, p))
     return true;
   if (faulted)
@@ -231,7 +226,7 @@ enum tl_result
 loss_retire_log (struct agent *a, unsigned p)
 {
   const struct labelled *pool = &a->pools[p].is;
-  struct listing listing;
+  AUTO (listing_clear) struct listing listing = {};
   bool drops, done;
 
   if (!announce_as (TL_WARNING, a, "taking the lost log of pool %s offline",
@@ -255,7 +250,6 @@ loss_retire_log (struct agent *a, unsigned p)
        i++)
     if (pool->leaves[i].found && !is_listed (&listing, pool->disks[i].guid))
       machine_add_auxiliary (pool->name, &pool->disks[i], a->missing);
-  listing_clear (&listing);
   return done ? TL_RESULT_DONE : TL_RESULT_FAILED;
 }
 
@@ -263,7 +257,7 @@ loss_retire_log (struct agent *a, unsigned p)
 static bool
 needed_no_log (const struct agent *a)
 {
-  struct listing listing;
+  AUTO (listing_clear) struct listing listing = {};
   bool unused = machine_list (false, &listing) && a->facts.n_pools > 0;
 
   for (unsigned p = 0; p < a->facts.n_pools && unused; p++) {
@@ -272,7 +266,6 @@ needed_no_log (const struct agent *a)
     unused = a->pool_facts[p].progress.usable && logs.all > 0 &&
              logs.offline == logs.all;
   }
-  listing_clear (&listing);
   return unused;
 }
 

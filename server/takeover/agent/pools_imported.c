@@ -3,6 +3,7 @@
  */
 #include "agent/watcher.h"
 
+#include "lib/cleanup.h"
 #include "rules/readiness.h"
 
 #include <inttypes.h>
@@ -17,13 +18,11 @@ path_of (const struct agent *a, unsigned p)
 uint64_t
 pool_load_txg (const struct agent *a, unsigned p)
 {
-  char *text = machine_load (RECORD_TXG, a->pools[p].is.guid), *end;
+  AUTO_FREE char *text = machine_load (RECORD_TXG, a->pools[p].is.guid);
+  char *end;
   uint64_t txg = strtoull (text ?: "", &end, 10);
 
-  if (*end && *end != '\n')
-    txg = 0;
-  free (text);
-  return txg;
+  return *end && *end != '\n' ? 0 : txg;
 }
 
 bool

@@ -1,5 +1,6 @@
 /* W6: the pools of a volume that may be blank, or have outdated labels. */
 #include "agent/watcher.h"
+#include "lib/cleanup.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -46,15 +47,13 @@ look_at_mark (struct watcher *w)
 static bool
 pool_lacks_label (const struct agent *a, unsigned p)
 {
-  struct scan log = {0};
+  AUTO (scan_clear) struct scan log = {0};
   char why[DISK_WHY];
-  bool lacks = a->facts.fence != TL_FENCE_OFF && a->facts.host.device &&
-               !a->facts.node.suspended &&
-               machine_scan_volume (SCAN_LIMIT, &log, why) &&
-               !scan_has_pool (&log, a->pools[p].is.guid);
 
-  scan_clear (&log);
-  return lacks;
+  return a->facts.fence != TL_FENCE_OFF && a->facts.host.device &&
+         !a->facts.node.suspended &&
+         machine_scan_volume (SCAN_LIMIT, &log, why) &&
+         !scan_has_pool (&log, a->pools[p].is.guid);
 }
 
 void

@@ -50,7 +50,8 @@ store (const json_t *note, bool voids)
 void
 release_forget (uint64_t pool)
 {
-  json_t *note = load (), *entry;
+  json_auto_t *note = load ();
+  json_t *entry;
   const char *device;
   void *next;
 
@@ -60,7 +61,6 @@ release_forget (uint64_t pool)
       json_object_del (note, device);
   }
   store (note, true);
-  json_decref (note);
 }
 
 /* A pool whose disks are not all known may still have any disk. */
@@ -97,8 +97,8 @@ unused_disks (const struct agent *a, json_t *note)
 static void
 clear (const struct agent *a, struct labelled *unused, json_t *note)
 {
-  enum tl_result *results = allocate (unused->n, sizeof *results);
-  bool *use = allocate (unused->n, sizeof *use);
+  AUTO_FREE enum tl_result *results = allocate (unused->n, sizeof *results);
+  AUTO_FREE bool *use = allocate (unused->n, sizeof *use);
 
   unused->leaves = allocate (unused->n, sizeof *unused->leaves);
   memset (use, true, unused->n);
@@ -121,8 +121,6 @@ clear (const struct agent *a, struct labelled *unused, json_t *note)
       json_object_del (note, disk->whole);
   }
   free (unused->leaves);
-  free (results);
-  free (use);
 }
 
 void
@@ -177,7 +175,7 @@ release_turn (struct watcher *w)
 {
   struct agent *a = w->a;
   bool due = w->keys_are_new || w->now >= w->release_at;
-  json_t *note, *old;
+  json_auto_t *note = NULL, *old = NULL;
   struct labelled unused;
   int lock = -1;
 
@@ -208,6 +206,4 @@ release_turn (struct watcher *w)
     machine_unlock (lock);
   }
   free (unused.disks);
-  json_decref (note);
-  json_decref (old);
 }

@@ -3,6 +3,7 @@
  * dataset is left.
  */
 #include "agent/loss.h"
+#include "lib/cleanup.h"
 
 #include <string.h>
 
@@ -141,12 +142,11 @@ list (struct pass *pass, const char *pool, struct datasets *all)
 static bool
 pass_pool (struct pass *pass, unsigned p)
 {
-  struct datasets all;
+  AUTO (datasets_clear) struct datasets all = {};
   bool listed = list (pass, pass->a->pools[p].is.name, &all);
-  struct served_record record = served_load (pass->a);
+  AUTO (served_clear) struct served_record record = served_load (pass->a);
   bool exported = !pass->in->insists && record.pools[p].exported;
 
-  served_clear (&record);
   for (struct dataset *one = all.at; listed && one < all.at + all.n; one++) {
     enum tl_replay next, otherwise;
 
@@ -160,7 +160,6 @@ pass_pool (struct pass *pass, unsigned p)
     else if (next != TL_REPLAY_DONE)
       leave (pass, one, obstacle (&one->facts));
   }
-  datasets_clear (&all);
   return listed;
 }
 

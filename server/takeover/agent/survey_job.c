@@ -1,5 +1,6 @@
 /* The job of survey.h. */
 #include "agent/survey.h"
+#include "lib/cleanup.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -26,13 +27,12 @@ layout_of (const struct listing *listing, const char *name)
 static bool
 has_device (const struct listing *listing, const char *name, const char *path)
 {
-  char *real = machine_resolve (path);
+  AUTO_FREE char *real = machine_resolve (path);
   bool has = false;
 
   for (unsigned i = 0; i < listing->n && real && !has; i++)
     has = strcmp (listing->leaves[i].pool, name) == 0 &&
           strcmp (listing->leaves[i].path, real) == 0;
-  free (real);
   return has;
 }
 
@@ -100,7 +100,7 @@ list_pools (struct agent *a, struct listing *listing, bool *changed)
 static void
 scan_once (struct agent *a, const struct listing *listing, bool refresh)
 {
-  struct scan scan = {0};
+  AUTO (scan_clear) struct scan scan = {0};
 
   machine_scan (refresh, SURVEY_LIMIT, &scan);
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
@@ -108,7 +108,6 @@ scan_once (struct agent *a, const struct listing *listing, bool refresh)
       find_spares (&a->pools[p], listing, &scan);
     a->pools[p].fresh = pool_take_disks (a, p, &scan);
   }
-  scan_clear (&scan);
 }
 
 /* A primary without its pool has failed to import it. */
@@ -134,7 +133,7 @@ scan_pools (struct agent *a, const struct listing *listing, bool finds_luns)
 static void
 drop_unlabelled (struct agent *a)
 {
-  struct scan log = {0};
+  AUTO (scan_clear) struct scan log = {0};
   char why[DISK_WHY];
   bool away = false;
 
@@ -142,11 +141,9 @@ drop_unlabelled (struct agent *a)
     pool_look (a, p, true); /* the watcher may not have seen the export yet */
     away = away || a->pool_facts[p].place == TL_POOL_AWAY;
   }
-  if (!away || a->facts.node.role != TL_PRIMARY || !a->facts.host.device ||
-      !machine_scan_volume (SCAN_LIMIT, &log, why))
-    return;
-  pools_keep_labelled (a, &log);
-  scan_clear (&log);
+  if (away && a->facts.node.role == TL_PRIMARY && a->facts.host.device &&
+      machine_scan_volume (SCAN_LIMIT, &log, why))
+    pools_keep_labelled (a, &log);
 }
 
 /* ZFS does not update the label of a log that is offline. */
@@ -183,7 +180,7 @@ run_survey (struct agent *a, const void *input, void *result)
   const struct survey_input *in = input;
   struct survey *out = result;
   bool scans = in->scans;
-  struct listing listing;
+  AUTO (listing_clear) struct listing listing = {};
 
   /* Before the list, so that a later import makes the stamp outdated. */
   out->listing.stamp = machine_kernel_pools ().stamp;
@@ -210,7 +207,6 @@ run_survey (struct agent *a, const void *input, void *result)
     out->unrestored =
         in->unrestored ? TL_NO : write_through_survey (a, &listing);
   out->devices = hang_devices (&listing);
-  listing_clear (&listing);
   return true;
 }
 

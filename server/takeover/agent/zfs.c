@@ -2,6 +2,7 @@
  * line, and keeps no other pool from being served.
  */
 #include "agent/loss.h"
+#include "lib/cleanup.h"
 
 #define ENDING 100000 /* milliseconds for programs that are being stopped */
 
@@ -28,7 +29,7 @@ static bool
 recall (struct agent *a, unsigned p)
 {
   struct pool *pool = &a->pools[p];
-  struct served_record record = served_load (a);
+  AUTO (served_clear) struct served_record record = served_load (a);
   const struct served_pool *entry = &record.pools[p];
 
   pool->recalled = entry->unmounted && a->options.follow && !a->serves_again &&
@@ -42,7 +43,6 @@ recall (struct agent *a, unsigned p)
       lack (a->missing, "a dataset of pool %s is still not mounted",
             pool->is.name);
   }
-  served_clear (&record);
   return pool->recalled;
 }
 
@@ -79,7 +79,7 @@ run_import (struct agent *a, struct tl_decision decision, int lock)
 {
   const struct labelled *pool = &a->pools[decision.pool].is;
   bool fenced = a->facts.fence == TL_FENCE_RESERVATION;
-  bool *use = allocate (pool->n, sizeof *use);
+  AUTO_FREE bool *use = allocate (pool->n, sizeof *use);
   struct import_order order = {
       .pool = pool,
       .use = fenced || hides_log (a, decision) ? use : NULL,
@@ -89,13 +89,10 @@ run_import (struct agent *a, struct tl_decision decision, int lock)
       .blank_log =
           tl_takeover_labels_log (&a->facts, &a->pool_facts[decision.pool]),
       .lock = lock};
-  struct outcome end;
 
   for (unsigned i = 0; i < pool->n; i++)
     use[i] = tl_takeover_uses (&a->facts, decision, &pool->leaves[i]);
-  end = machine_import (&order);
-  free (use);
-  return end;
+  return machine_import (&order);
 }
 
 /* W6: names for the partitions that a blank volume lacks.

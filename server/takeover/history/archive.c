@@ -30,10 +30,9 @@ bool
 archive_is_persistent (void)
 {
   AUTO (globfree) glob_t files = {0};
-  bool in_ram = glob (host_path ("/run/log/journal/*[0-9a-f]/system.journal"),
-                      0, NULL, &files) == 0;
 
-  return !in_ram;
+  return glob (host_path ("/run/log/journal/*[0-9a-f]/system.journal"), 0, NULL,
+               &files) != 0;
 }
 
 /* sd_journal_sendv has no time limit, and a hung journald must not delay a
@@ -45,14 +44,12 @@ send_fields (const char *fields, int flags)
   const struct timeval limit = {.tv_sec = 1};
   AUTO_CLOSE int fd = socket (AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | flags, 0);
   char why[TL_WHY];
-  bool sent;
 
   if (fd == -1)
     return false;
   setsockopt (fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  sent = volume_connect (fd, host_path (SOCKET), why) == 0 &&
+  return volume_connect (fd, host_path (SOCKET), why) == 0 &&
          write (fd, fields, strlen (fields)) > 0;
-  return sent;
 }
 
 /* By default an alert is a warning.  The peer's events are its own warnings. */
@@ -84,7 +81,8 @@ level_of (const json_t *entry)
 void
 archive_write (const json_t *entry)
 {
-  char *data = allocated (json_dumps (entry, JSON_COMPACT)), *fields;
+  AUTO_FREE char *data = allocated (json_dumps (entry, JSON_COMPACT));
+  char *fields;
 
   if (asprintf (&fields, FIELDS "MESSAGE=%s: %s\nTWINLOG_DATA=%s\n",
                 level_of (entry), text_in (entry, "volume"),
@@ -92,7 +90,6 @@ archive_write (const json_t *entry)
     send_fields (fields, 0);
     free (fields);
   }
-  free (data);
 }
 
 /* journald syncs after a critical message that has no facility. */
@@ -118,17 +115,15 @@ archive_sync (void)
 static json_t *
 parse (const char *line)
 {
-  json_t *fields = json_loads (line, 0, NULL), *entry = NULL;
+  json_auto_t *fields = json_loads (line, 0, NULL);
   json_int_t time =
       strtoll (text_in (fields, "__REALTIME_TIMESTAMP"), NULL, 10) / 1000;
 
   if (json_object_get (fields, "TWINLOG_DATA"))
-    entry = json_loads (text_in (fields, "TWINLOG_DATA"), 0, NULL);
-  else if (fields)
-    entry = json_pack ("{s:s, s:I}", "resetting",
-                       text_in (fields, "TWINLOG_RESET"), "time-ms", time);
-  json_decref (fields);
-  return entry;
+    return json_loads (text_in (fields, "TWINLOG_DATA"), 0, NULL);
+  return fields ? json_pack ("{s:s, s:I}", "resetting",
+                             text_in (fields, "TWINLOG_RESET"), "time-ms", time)
+                : NULL;
 }
 
 /* Any user can log such fields, but only journald sets _UID. */
