@@ -71,11 +71,9 @@ read_note (struct change *c, const char *pool)
   int n = machine_noted_logs (pool, guids);
 
   for (unsigned i = 0; i < c->facts.n; i++)
-    c->log_facts[i].noted &= c->logs[i].leaf->pool != pool;
-  for (int k = 0; k < n; k++)
-    for (unsigned i = 0; i < c->facts.n; i++)
-      if (c->logs[i].leaf->pool == pool && c->logs[i].guid == guids[k])
-        c->log_facts[i].noted = true;
+    if (c->logs[i].leaf->pool == pool)
+      c->log_facts[i].noted =
+          n > 0 && tl_has_guid (guids, (unsigned)n, c->logs[i].guid);
   return n != -1;
 }
 

@@ -34,12 +34,6 @@ find (const struct scan *scan, const struct labelled *wanted)
   return found;
 }
 
-static bool
-is_complete (const struct tl_leaf *leaf)
-{
-  return leaf->distributed || (leaf->found && !leaf->too_small);
-}
-
 bool
 pool_take_disks (struct agent *a, unsigned p, const struct scan *scan)
 {
@@ -53,8 +47,8 @@ pool_take_disks (struct agent *a, unsigned p, const struct scan *scan)
   /* The log's label counts if this machine sees no disk with a newer one. */
   a->pool_facts[p].label =
       found && found->txg >= pool->is.txg ? found->label : pool->is.log_label;
-  for (unsigned i = 0; i < scan->n_destroyed; i++)
-    layout->destroyed |= scan->destroyed[i] == pool->is.guid;
+  layout->destroyed =
+      tl_has_guid (scan->destroyed, scan->n_destroyed, pool->is.guid);
   if (!found) {
     layout->destroyed |= pool_is_given_up (a, p);
     return false;
@@ -71,13 +65,14 @@ pool_take_disks (struct agent *a, unsigned p, const struct scan *scan)
   memcpy (pool->is.hostname, found->hostname, sizeof found->hostname);
   for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
     for (unsigned i = 0; i < l->n; i++) {
-      bool own = l == found;
+      const struct tl_leaf *leaf = &l->leaves[i];
+      bool spare = l->guid == 0 &&
+                   tl_has_guid (pool->spares, pool->n_spares, l->disks[i].guid);
 
-      for (unsigned k = 0; l->guid == 0 && k < pool->n_spares; k++)
-        own = own || pool->spares[k] == l->disks[i].guid;
-      if (own)
-        pool_add_disk (a, p, &l->disks[i], &l->leaves[i]);
-      complete = complete && (!own || is_complete (&l->leaves[i]));
+      if (l != found && !spare)
+        continue;
+      pool_add_disk (a, p, &l->disks[i], leaf);
+      complete &= leaf->distributed || (leaf->found && !leaf->too_small);
     }
   return complete;
 }

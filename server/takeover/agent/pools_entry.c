@@ -40,12 +40,8 @@ pools_add_entry (struct agent *a, const struct pool_entry *entry)
 void
 pools_keep (struct agent *a, const uint64_t *guids, unsigned n)
 {
-  for (unsigned p = a->facts.n_pools; p-- > 0;) {
-    bool keep = a->pool_facts[p].place != TL_POOL_AWAY;
-
-    for (unsigned i = 0; i < n; i++)
-      keep = keep || guids[i] == a->pools[p].is.guid;
-    if (!keep)
+  for (unsigned p = a->facts.n_pools; p-- > 0;)
+    if (a->pool_facts[p].place == TL_POOL_AWAY &&
+        !tl_has_guid (guids, n, a->pools[p].is.guid))
       pools_remove (a, p);
-  }
 }

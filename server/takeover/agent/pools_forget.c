@@ -25,22 +25,12 @@ find_missing (const struct agent *a)
   return 0;
 }
 
-static bool
-is_forgotten (const struct agent *a, uint64_t guid)
-{
-  const struct tl_mark *mark = &a->facts.node.mark;
-
-  for (unsigned i = 0; i < mark->n_pools; i++)
-    if (mark->pools[i] == guid)
-      return false;
-  return own_agent_runs (a) && !find_missing (a);
-}
-
 int
 goal_forget_pool (struct agent *a)
 {
   int64_t until = machine_now () + FORGET_WAIT;
   const char *name = a->options.forget_pool;
+  const struct tl_mark *mark = &a->facts.node.mark;
   uint64_t guid;
 
   node_configure (a);
@@ -61,7 +51,8 @@ goal_forget_pool (struct agent *a)
   for (; machine_now () < until; machine_await_node ()) {
     machine_request (REQUEST_FORGET_POOL, guid);
     node_look (a);
-    if (is_forgotten (a, guid))
+    if (!tl_has_guid (mark->pools, mark->n_pools, guid) && own_agent_runs (a) &&
+        !find_missing (a))
       return stop (TL_DONE, "done");
   }
   return stop (TL_FAILED, "the volume still names pool %s: see twinlog status",

@@ -96,19 +96,11 @@ begin_round (struct watcher *w, const struct labelled *pool, unsigned i)
   end_round (w);
 }
 
-static bool
-was_tested (const struct prover *p, uint64_t guid)
-{
-  for (unsigned i = 0; i < p->n_tested; i++)
-    if (p->tested[i] == guid)
-      return true;
-  return false;
-}
-
 static void
 next_round (struct watcher *w)
 {
   const struct agent *a = w->a;
+  struct prover *prover = &w->prover;
 
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
     const struct labelled *pool = &a->pools[p].is;
@@ -118,9 +110,10 @@ next_round (struct watcher *w)
     for (unsigned i = 0; i < pool->n; i++) {
       uint64_t guid = pool->disks[i].guid;
 
-      if (pool->leaves[i].distributed || was_tested (&w->prover, guid))
+      if (pool->leaves[i].distributed ||
+          tl_has_guid (prover->tested, prover->n_tested, guid))
         continue;
-      *APPEND (w->prover.tested, w->prover.n_tested) = guid;
+      *APPEND (prover->tested, prover->n_tested) = guid;
       begin_round (w, pool, i);
       return;
     }

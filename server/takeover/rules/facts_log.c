@@ -8,11 +8,9 @@ tl_takeover_note_mark (struct tl_takeover *t)
 {
   const struct tl_mark *mark = &t->node.mark;
 
-  for (unsigned p = 0; p < t->n_pools && is_marked (&t->node); p++) {
-    t->pools[p].memory.marked = false;
-    for (unsigned i = 0; i < mark->n_pools; i++)
-      t->pools[p].memory.marked |= mark->pools[i] == t->pools[p].guid;
-  }
+  for (unsigned p = 0; p < t->n_pools && is_marked (&t->node); p++)
+    t->pools[p].memory.marked =
+        tl_has_guid (mark->pools, mark->n_pools, t->pools[p].guid);
 }
 
 /* Is each top-level vdev a hole, or a vdev with data?  This needs no label on

@@ -11,6 +11,15 @@
 
 #define TL_POOLS_MAX 64
 
+static inline bool
+tl_has_guid (const uint64_t *guids, unsigned n, uint64_t guid)
+{
+  for (unsigned i = 0; i < n; i++)
+    if (guids[i] == guid)
+      return true;
+  return false;
+}
+
 /* ---- Labels ---- */
 
 /* A label of transaction group TXG has LEAF in the top-level vdev VDEV.  LEAF
