@@ -32,12 +32,10 @@ has_changed (const struct watcher *w)
 static bool
 must_glance (const struct watcher *w)
 {
-  const struct agent *a = w->a;
-  bool has_pool = false;
+  const struct tl_takeover *t = &w->a->facts;
 
-  for (unsigned p = 0; p < a->facts.n_pools; p++)
-    has_pool = has_pool || a->pool_facts[p].place == TL_POOL_HERE;
-  return !w->worker.job.id && (a->facts.host.busy || has_pool);
+  return !w->worker.job.id &&
+         (t->host.busy || tl_takeover_count (t, TL_POOL_HERE) > 0);
 }
 
 /* Does a rule act once a fault has lasted long enough? */

@@ -115,10 +115,8 @@ static void
 scan_pools (struct agent *a, const struct listing *listing, bool finds_luns)
 {
   struct subject own = pools_as_subject (a);
-  bool away = false, again;
+  bool away = tl_takeover_count (&a->facts, TL_POOL_AWAY) > 0, again;
 
-  for (unsigned p = 0; p < a->facts.n_pools; p++)
-    away = away || a->pool_facts[p].place == TL_POOL_AWAY;
   scan_once (a, listing, away);
   again = away && finds_luns &&
           (pools_lack_required_disk (a) || a->facts.node.role == TL_PRIMARY) &&
@@ -135,13 +133,11 @@ drop_unlabelled (struct agent *a)
 {
   AUTO (scan_clear) struct scan log = {0};
   char why[DISK_WHY];
-  bool away = false;
 
-  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
     pool_look (a, p, true); /* the watcher may not have seen the export yet */
-    away = away || a->pool_facts[p].place == TL_POOL_AWAY;
-  }
-  if (away && a->facts.node.role == TL_PRIMARY && a->facts.host.device &&
+  if (tl_takeover_count (&a->facts, TL_POOL_AWAY) > 0 &&
+      a->facts.node.role == TL_PRIMARY && a->facts.host.device &&
       machine_scan_volume (SCAN_LIMIT, &log, why))
     pools_keep_labelled (a, &log);
 }

@@ -8,10 +8,7 @@
 bool
 takeover_lacks_pool (const struct tl_takeover *t)
 {
-  for (unsigned p = 0; p < t->n_pools; p++)
-    if (t->pools[p].place == TL_POOL_AWAY)
-      return t->fence != TL_FENCE_OFF;
-  return false;
+  return t->fence != TL_FENCE_OFF && tl_takeover_count (t, TL_POOL_AWAY) > 0;
 }
 
 void

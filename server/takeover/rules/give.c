@@ -15,7 +15,6 @@ begin_giving (const struct tl_takeover *t)
 {
   const struct tl_node_facts *node = &t->node;
   bool moves = t->task.goal == TL_GOAL_MOVE, primary = node->role == TL_PRIMARY;
-  bool importing = t->host.importing;
 
   if (moves && !primary && !peer_serves (node))
     return decide (TL_STEP_REFUSE, TL_BECAUSE_NO_PRIMARY);
@@ -27,13 +26,11 @@ begin_giving (const struct tl_takeover *t)
     if (moves && !t->task.dry_run)
       return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_SPOOL_FILLS);
   }
-  for (unsigned p = 0; p < t->n_pools; p++) {
+  for (unsigned p = 0; p < t->n_pools; p++)
     if (t->pools[p].suspended)
       return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_POOL_SUSPENDED, p};
-    importing = importing || t->pools[p].place == TL_POOL_IMPORTING;
-  }
   /* The peer would fence a machine that keeps a pool. */
-  if (importing)
+  if (t->host.importing || tl_takeover_count (t, TL_POOL_IMPORTING) > 0)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_IMPORTING);
   if (primary && !t->host.listed)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_LISTED);

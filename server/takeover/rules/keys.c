@@ -178,12 +178,9 @@ must_admit (const struct tl_takeover *t)
 {
   uint64_t announced = t->peer.report.announced;
 
-  for (unsigned p = 0; p < t->n_pools; p++)
-    if (t->pools[p].place != TL_POOL_AWAY)
-      return false;
-  return announced != 0 && announced != t->memory.admits &&
-         !t->host.importing && peer_serves (&t->node) &&
-         tl_takeover_peer_reports (t);
+  return tl_takeover_all_away (t) && announced != 0 &&
+         announced != t->memory.admits && !t->host.importing &&
+         peer_serves (&t->node) && tl_takeover_peer_reports (t);
 }
 
 /* ---- F8: the end of a reservation ---- */

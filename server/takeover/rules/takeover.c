@@ -146,11 +146,8 @@ serve (const struct tl_takeover *t)
 static bool
 is_served (const struct tl_takeover *t)
 {
-  if (t->progress.promoted)
+  if (t->progress.promoted || tl_takeover_count (t, TL_POOL_HERE) < t->n_pools)
     return false;
-  for (unsigned p = 0; p < t->n_pools; p++)
-    if (t->pools[p].place != TL_POOL_HERE)
-      return false;
   return t->n_pools > 0 || t->node.connected || t->host.device;
 }
 

@@ -36,6 +36,17 @@
 void tl_takeover_place (struct tl_pool_facts *pool, struct tl_pool_seen seen,
                         bool watches);
 
+/* How many pools are at PLACE? */
+unsigned tl_takeover_count (const struct tl_takeover *takeover,
+                            enum tl_pool_place place);
+
+/* Has this machine no pool, and does it import none? */
+static inline bool
+tl_takeover_all_away (const struct tl_takeover *takeover)
+{
+  return tl_takeover_count (takeover, TL_POOL_AWAY) == takeover->n_pools;
+}
+
 /* Set MARKED of each pool, if the node knows a mark. */
 void tl_takeover_note_mark (struct tl_takeover *takeover);
 

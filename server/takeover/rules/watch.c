@@ -169,12 +169,9 @@ watch_primary (const struct tl_takeover *t)
 static bool
 serves_nothing (const struct tl_takeover *t)
 {
-  for (unsigned p = 0; p < t->n_pools; p++)
-    if (t->pools[p].place != TL_POOL_AWAY)
-      return false;
-  return t->host.services_run && t->n_pools > 0 && !t->host.busy &&
-         t->fence != TL_FENCE_OFF && t->node.role != TL_PRIMARY &&
-         t->node.presence != TL_NODE_SILENT;
+  return tl_takeover_all_away (t) && t->host.services_run && t->n_pools > 0 &&
+         !t->host.busy && t->fence != TL_FENCE_OFF &&
+         t->node.role != TL_PRIMARY && t->node.presence != TL_NODE_SILENT;
 }
 
 static struct tl_decision
