@@ -5,12 +5,8 @@
 static bool
 is_independent (const struct agent *a, unsigned p)
 {
-  const struct tl_agent_report *peer = &a->facts.peer.report;
-
-  for (unsigned i = 0; i < peer->n_pools; i++)
-    if (peer->pools[i].guid == a->pool_facts[p].guid)
-      return false;
-  return !a->pools[p].listed && tl_takeover_peer_reports (&a->facts);
+  return !report_find_pool (&a->facts.peer.report, a->pool_facts[p].guid) &&
+         !a->pools[p].listed && tl_takeover_peer_reports (&a->facts);
 }
 
 static void

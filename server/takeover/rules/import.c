@@ -81,8 +81,23 @@ static bool
 peer_still_imports (const struct tl_takeover *t,
                     const struct tl_pool_facts *pool)
 {
-  return t->node.handed_over && t->node.connected &&
-         takeover_peer_imports (t, pool);
+  const struct tl_reported_pool *known =
+      report_find_pool (&t->peer.report, pool->guid);
+
+  return t->node.handed_over && t->node.connected && known &&
+         known->place == TL_POOL_IMPORTING;
+}
+
+/* Does the peer's last report, however old, show an unfinished import or a
+ * suspended pool?  Neither can be exported, or need show in a label.
+ */
+static bool
+peer_is_stuck (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  const struct tl_reported_pool *known =
+      report_find_pool (&t->peer.report, pool->guid);
+
+  return known && (known->place == TL_POOL_IMPORTING || known->suspended);
 }
 
 /* The agent knows the pool's GUID, and the node only its name. */
@@ -152,7 +167,7 @@ import_by_command (const struct tl_takeover *t,
    * without a view.
    */
   if ((handed || takeover_has_exported (t, pool)) && there != TL_YES &&
-      !takeover_peer_is_stuck (t, pool))
+      !peer_is_stuck (t, pool))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   if (there == TL_NO)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);

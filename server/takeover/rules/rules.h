@@ -86,15 +86,6 @@ bool takeover_has_last_export (const struct tl_pool_facts *pool);
 enum tl_fact takeover_peer_objects (const struct tl_takeover *takeover,
                                     const struct tl_pool_facts *pool);
 
-/* Does the peer's last report, however old, show an unfinished import? */
-bool takeover_peer_imports (const struct tl_takeover *takeover,
-                            const struct tl_pool_facts *pool);
-
-/* ... or a suspended pool?  Neither can be exported, or need show in a label.
- */
-bool takeover_peer_is_stuck (const struct tl_takeover *takeover,
-                             const struct tl_pool_facts *pool);
-
 /* After a crash or a PLANNED move, would the other machine serve all that is
  * served here?  If no client is, it must serve some.
  */
