@@ -378,7 +378,6 @@ void attempt_say_times (const struct agent *a);
 /* Take the lock, and check what every attempt needs. */
 int goal_begin (struct agent *a);
 
-int goal_take (struct agent *a, enum tl_goal goal);
 int goal_end (struct agent *a, struct tl_decision end); /* of its attempt */
 int goal_serve (struct agent *a);
 int goal_give (struct agent *a, enum tl_goal goal);

@@ -184,10 +184,9 @@ fence_disks (struct agent *a, struct tl_decision decision)
     keys_look_at_admission (a, false);
   if (decision.step == TL_STEP_REGISTER && !a->options.dry_run)
     release_forget (pool->guid);
-  if (doing ? announce_as (level_of (a, decision.step), a,
-                           "%s %u of the %u disks of pool %s", doing, n,
-                           pool->n, pool->name)
-            : true)
+  if (!doing || announce_as (level_of (a, decision.step), a,
+                             "%s %u of the %u disks of pool %s", doing, n,
+                             pool->n, pool->name))
     machine_reserve (steps[decision.step].command, a->keys, pool, use, true,
                      limit, results);
   for (unsigned i = 0; i < pool->n; i++) {

@@ -1,15 +1,6 @@
 /* All pools that this machine has imported, whatever their log is. */
 #include "agent/watcher.h"
 
-static void
-add (struct tl_imports *imports, struct tl_import pool)
-{
-  if (imports->n < TL_POOLS_MAX)
-    imports->pools[imports->n++] = pool;
-  else
-    imports->complete = false;
-}
-
 /* A pool of the volume may have been imported under another name.  One that is
  * suspended cannot have given up its log meanwhile. */
 static struct tl_import
@@ -32,7 +23,11 @@ void
 imports_of_listing (struct agent *a, const struct listing *listing,
                     struct tl_imports *imports)
 {
-  *imports = (struct tl_imports){.complete = true};
-  for (unsigned i = 0; i < listing->n_pools; i++)
-    add (imports, identify (a, listing->pools[i]));
+  *imports = (struct tl_imports){.complete = listing->n_pools <= TL_POOLS_MAX};
+  for (unsigned i = 0; i < listing->n_pools; i++) {
+    struct tl_import pool = identify (a, listing->pools[i]);
+
+    if (i < TL_POOLS_MAX)
+      imports->pools[imports->n++] = pool;
+  }
 }

@@ -4,14 +4,6 @@
 /* Milliseconds. */
 #define KEYS_QUIET 10000 /* between two looks at a healthy pair's disks */
 
-/* *SINCE is when the condition began to hold, or 0. */
-static void
-track (const struct watcher *w, int64_t *since, bool holds)
-{
-  if (!holds || !*since)
-    *since = holds ? w->now : 0;
-}
-
 void
 look_at_node (struct watcher *w)
 {
@@ -164,7 +156,7 @@ look_for_loss (struct watcher *w)
 
   if (lost && !w->lost_since && t->fence != TL_FENCE_OFF)
     machine_count_inspections (true);
-  track (w, &w->lost_since, lost);
+  w->lost_since = lost ? w->lost_since ?: w->now : 0;
   t->derived.lost_for = lost ? w->now - w->lost_since : 0;
   t->host.shuts_down =
       lost && t->host.leaving && (t->host.shuts_down || machine_is_stopping ());

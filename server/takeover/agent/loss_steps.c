@@ -31,14 +31,6 @@ record (struct agent *a)
   return a->loss.recorded;
 }
 
-static void
-withdraw (struct agent *a)
-{
-  if (a->loss.recorded)
-    loss_write (RECORD_LOSS, a->loss.before);
-  a->loss.recorded = false;
-}
-
 /* An exit status; the node's text is in FAILURE. */
 static int
 ask_node (struct agent *a, bool fenced)
@@ -78,8 +70,10 @@ loss_accept (struct agent *a, bool fenced)
   a->loss.accepted = status == TL_DONE;
   if (a->loss.accepted)
     return TL_RESULT_DONE;
-  if (status == TL_REFUSED)
-    withdraw (a);
+  if (status == TL_REFUSED && a->loss.recorded) {
+    loss_write (RECORD_LOSS, a->loss.before);
+    a->loss.recorded = false;
+  }
   a->failure_status = status == TL_REFUSED ? TL_REFUSED : TL_FAILED;
   return TL_RESULT_FAILED;
 }

@@ -9,12 +9,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-static const char *
-path_of (const struct agent *a, unsigned p)
-{
-  return machine_record_name (RECORD_TXG, a->pools[p].is.guid);
-}
-
 uint64_t
 pool_load_txg (const struct agent *a, unsigned p)
 {
@@ -33,7 +27,8 @@ pool_store_txg (const struct agent *a, unsigned p, uint64_t txg)
   snprintf (text, sizeof text, "%" PRIu64, txg);
   if (machine_store (RECORD_TXG, a->pools[p].is.guid, text))
     return true;
-  tl_log (TL_WARNING, "cannot write %s: %m", path_of (a, p));
+  tl_log (TL_WARNING, "cannot write %s: %m",
+          machine_record_name (RECORD_TXG, a->pools[p].is.guid));
   return machine_store (RECORD_TXG, a->pools[p].is.guid, NULL);
 }
 
@@ -52,7 +47,8 @@ pool_record_import (struct agent *a, unsigned p)
            .has[TL_FINDING_TOO_FEW_DISKS])
     return true;
   lack (a->missing, "pool %s is not imported: make %s writable",
-        a->pools[p].is.name, path_of (a, p));
+        a->pools[p].is.name,
+        machine_record_name (RECORD_TXG, a->pools[p].is.guid));
   return false;
 }
 

@@ -27,7 +27,7 @@ failover (struct agent *a)
       a->facts.node.role != TL_PRIMARY)
     claims_recall (a);
   return o->accept_loss ? goal_accept_loss (a)
-                        : goal_take (a, TL_GOAL_FAILOVER);
+                        : goal_end (a, attempt (a, TL_GOAL_FAILOVER));
 }
 
 static int

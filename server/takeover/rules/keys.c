@@ -139,18 +139,12 @@ tl_takeover_is_unreserved (const struct tl_leaf *leaf)
          !leaf->keys.stranger;
 }
 
-/* F7: does an agent run on the other machine that can admit a registration? */
-static bool
-tl_takeover_peer_admits (const struct tl_takeover *t)
-{
-  return tl_takeover_peer_reports (t) && t->peer.report.needs_key != TL_UNKNOWN;
-}
-
+/* Only an agent that reports NEEDS_KEY can admit a registration. */
 bool
 tl_takeover_would_hold (const struct tl_takeover *t)
 {
   if (t->fence != TL_FENCE_RESERVATION || t->host.busy ||
-      !tl_takeover_peer_admits (t))
+      !tl_takeover_peer_reports (t) || t->peer.report.needs_key == TL_UNKNOWN)
     return false;
   for (unsigned p = 0; p < t->n_pools; p++)
     if (takeover_needs (t, TL_STEP_HOLD, p))

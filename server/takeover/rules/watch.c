@@ -69,14 +69,6 @@ must_reset (const struct tl_takeover *t, enum tl_reason why)
              : next;
 }
 
-static struct tl_decision
-fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
-{
-  if (!pool->identified)
-    return stay_up (t, TL_BECAUSE_UNIDENTIFIED);
-  return must_reset (t, TL_BECAUSE_FENCED);
-}
-
 /* The other machine may have lost the disks at the same time. */
 static bool
 reset_hands_over (const struct tl_takeover *t)
@@ -203,7 +195,8 @@ takeover_watch (const struct tl_takeover *t)
     return takeover_hang (t, next);
   for (unsigned p = 0; p < t->n_pools; p++)
     if (is_fenced (t, &t->pools[p]))
-      return fenced (t, &t->pools[p]);
+      return t->pools[p].identified ? must_reset (t, TL_BECAUSE_FENCED)
+                                    : stay_up (t, TL_BECAUSE_UNIDENTIFIED);
   /* A primary that does not serve may have the outdated import of the two. */
   if (takeover_intrudes (t) && takeover_peer_has_served (t))
     return must_reset (t, TL_BECAUSE_POOL_ON_BOTH);

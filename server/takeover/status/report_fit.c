@@ -33,10 +33,8 @@ cut_texts (json_t *value, size_t most)
 }
 
 static json_t *
-encode_shorter (const struct tl_agent_report *report)
+shorten (json_t *json)
 {
-  json_t *json = agent_report_encode (report);
-
   for (size_t most = 4 * SHORTEST; most >= SHORTEST && tl_machine_check (json);
        most /= 2)
     cut_texts (json, most);
@@ -62,9 +60,7 @@ agent_report_fit (const struct tl_agent_report *whole, char trouble[1024])
   if (!tl_machine_check (json))
     return json;
   strcpy (trouble, "the report is too long, so its texts are shortened");
-  json_decref (json);
-  json = encode_shorter (&report);
-  if (!tl_machine_check (json) || !report.requirements.piece)
+  if (!tl_machine_check (shorten (json)) || !report.requirements.piece)
     return json;
   /* The standby inspects nothing without the whole list, so it is not ready. */
   item = json_dumps (json_array_get (report.requirements.piece, 0),
@@ -77,5 +73,5 @@ agent_report_fit (const struct tl_agent_report *whole, char trouble[1024])
   report.found.set.has[TL_FINDING_NOT_INSPECTED] = true;
   report.found.details[TL_FINDING_NOT_INSPECTED] = trouble;
   json_decref (json);
-  return encode_shorter (&report);
+  return shorten (agent_report_encode (&report));
 }
