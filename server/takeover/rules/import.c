@@ -53,8 +53,7 @@ takeover_power_off (const struct tl_takeover *t)
     if (other->presence != TL_NODE_ANSWERS || other->may_promote_unknown ||
         (other->suspended && other->arbiter))
       undecided = true;
-    else if (other->view != 0 && other->disk != TL_DISK_UPTODATE &&
-             other->disk != TL_DISK_CONSISTENT)
+    else if (other->view != 0 && !tl_disk_is_current (other->disk))
       return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_HAS_ONLY_COPY);
   }
   /* Whoever gives --fence may have no auto-promote= that would decide. */

@@ -33,8 +33,8 @@ may_swap (const struct tl_takeover *t)
     return !peer_serves (node) || t->host.silence > 0;
   if (is_marked (node) && t->derived.unrenewed_for >= UNRENEWED)
     return true;
-  return node->disk == TL_DISK_CONSISTENT || node->disk == TL_DISK_UPTODATE ||
-         node->may_promote || node->may_promote_unknown;
+  return tl_disk_is_current (node->disk) || node->may_promote ||
+         node->may_promote_unknown;
 }
 
 bool

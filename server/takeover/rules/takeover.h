@@ -193,6 +193,12 @@ bool tl_takeover_reset_is_forced (enum tl_reason why);
 uint64_t tl_takeover_claim (const struct tl_node_facts *node,
                             const struct tl_pool_facts *pool);
 
+static inline bool
+tl_disk_is_current (enum tl_disk disk)
+{
+  return disk == TL_DISK_UPTODATE || disk == TL_DISK_CONSISTENT;
+}
+
 /* W10: does every node in reach lack writes that the pools may need? */
 bool tl_takeover_lacks_writes (const struct tl_node_facts *node);
 

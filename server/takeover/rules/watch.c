@@ -11,8 +11,8 @@ may_be_only_copy (const struct tl_node_facts *node)
     return node->presence == TL_NODE_SILENT || node->kept;
   if (is_marked (node))
     return false;
-  return (node->disk == TL_DISK_UPTODATE || node->disk == TL_DISK_CONSISTENT) &&
-         node->copies < 2 && !node->spool_in_sync && !peer_serves (node);
+  return tl_disk_is_current (node->disk) && node->copies < 2 &&
+         !node->spool_in_sync && !peer_serves (node);
 }
 
 bool

@@ -5,12 +5,6 @@
 
 #define COMMAND_TAKES 120000 /* milliseconds */
 
-static bool
-is_current (enum tl_disk disk)
-{
-  return disk == TL_DISK_UPTODATE || disk == TL_DISK_CONSISTENT;
-}
-
 static void
 run_on (struct draft *d, const char *node, const char *command)
 {
@@ -81,7 +75,7 @@ plain_without_primary (struct draft *d)
 
   if (d->facts->may_promote)
     run_on (d, d->here, "failover");
-  else if (is_current (d->facts->peer_disk))
+  else if (tl_disk_is_current (d->facts->peer_disk))
     run_on (d, d->peer, "failover");
   else if (d->facts->may_accept_loss) {
     STATUS (d, "%s, as after a crash of both machines",
@@ -214,7 +208,8 @@ connected (struct draft *d)
          first ? d->peer : d->here);
   draft_add_since (d, lasts);
   /* The agent counts from the connection, which may follow a long outage. */
-  if (lasts > 0 && !(is_current (facts->disk) && is_current (facts->peer_disk)))
+  if (lasts > 0 && !(tl_disk_is_current (facts->disk) &&
+                     tl_disk_is_current (facts->peer_disk)))
     strncat (d->title, " or earlier", sizeof d->title - strlen (d->title) - 1);
   STATUS (d, "neither node is the primary");
   if (facts->view == 0 && facts->mark.kind == TL_MARK_NONE)
@@ -243,7 +238,8 @@ connected (struct draft *d)
     run_on (d, d->here, "promote");
   else if (facts->may_promote || facts->may_promote_unknown)
     promote (d, d->here);
-  else if (!is_current (facts->disk) && facts->peer_disk == TL_DISK_UPTODATE)
+  else if (!tl_disk_is_current (facts->disk) &&
+           facts->peer_disk == TL_DISK_UPTODATE)
     promote (d, d->peer);
   else
     follow_advice (d);
