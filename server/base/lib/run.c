@@ -282,6 +282,16 @@ run_one (struct run *run)
   return run->status;
 }
 
+struct run
+run_ask (int64_t limit, const char *const *argv)
+{
+  struct run run = {.argv = argv, .limit = limit, .stderr_apart = true};
+
+  run_one (&run);
+  run.argv = NULL;
+  return run;
+}
+
 bool
 run_succeeds (int64_t limit, const char *const *argv)
 {

@@ -70,6 +70,9 @@ int run_one (struct run *run);
 /* Does ARGV exit with 0 within LIMIT?  Its output is dropped. */
 bool run_succeeds (int64_t limit, const char *const *argv);
 
+/* Run ARGV for its output, with STDERR_APART.  The caller clears the result. */
+struct run run_ask (int64_t limit, const char *const *argv);
+
 /* run_one in two halves.  LIMIT begins with run_wait, which frees
  * CHILD.  In between, run_kill may kill the program's process group.
  */

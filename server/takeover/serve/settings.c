@@ -25,15 +25,9 @@ static struct run
 nfsconf (const char *verb, const char *section, const char *key)
 {
   char file[PATH_MAX];
-  struct run run = {
-      .argv = WORDS (serve_find_program ("nfsconf", file) ? file : "nfsconf",
-                     verb, section, key),
-      .limit = LIMIT,
-      .stderr_apart = true};
+  const char *program = serve_find_program ("nfsconf", file) ? file : "nfsconf";
 
-  run_one (&run);
-  run.argv = NULL;
-  return run;
+  return run_ask (LIMIT, WORDS (program, verb, section, key));
 }
 
 int
@@ -41,8 +35,7 @@ serve_settings_read (bool again)
 {
   if (dump.output && !again)
     return dump.status;
-  if (dump.output)
-    run_clear (&dump);
+  run_clear (&dump);
   dump = nfsconf ("--dump", NULL, NULL);
   return dump.status;
 }

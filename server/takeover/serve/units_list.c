@@ -79,7 +79,7 @@ static bool
 describe (struct units *units)
 {
   AUTO_FREE const char **argv = allocate (units->n + 5, sizeof *argv);
-  struct run run = {.argv = argv, .limit = SHOW_LIMIT, .stderr_apart = true};
+  AUTO (run_clear) struct run run = {};
   unsigned n = 0;
 
   argv[0] = "systemctl";
@@ -89,10 +89,9 @@ describe (struct units *units)
   argv[3] = "--";
   for (unsigned i = 0; i < units->n; i++)
     argv[4 + i] = units->at[i].name;
-  run_one (&run);
+  run = run_ask (SHOW_LIMIT, argv);
   for (const char *text = run.output; n < units->n && text[0]; n++)
     text = take_properties (&units->at[n], text);
-  run_clear (&run);
   return run.status == 0 && n == units->n;
 }
 
@@ -160,15 +159,15 @@ kind_of (const char *name)
 bool
 units_list (const char *volume, struct units *units)
 {
-  char target[UNIT_NAME_SIZE], *names, *rest;
-  struct run run = {.argv = WORDS ("systemctl", "show", "-P", "Wants", target),
-                    .limit = SHOW_LIMIT,
-                    .stderr_apart = true};
+  char target[UNIT_NAME_SIZE], *rest;
+  AUTO (run_clear) struct run run = {};
+  AUTO_FREE char *names = NULL;
   bool any = false;
 
   *units = (struct units){0};
   snprintf (target, sizeof target, "twinlog-serving@%s.target", volume);
-  run_one (&run);
+  run =
+      run_ask (SHOW_LIMIT, WORDS ("systemctl", "show", "-P", "Wants", target));
   rest = names = units_names_in (run.output);
   for (const char *name; (name = strsep (&rest, " "));)
     if (name[0]) {
@@ -178,8 +177,6 @@ units_list (const char *volume, struct units *units)
       any = any || (unit.kind & (UNIT_MOUNT | UNIT_ADDED));
       *APPEND (units->at, units->n) = unit;
     }
-  free (names);
-  run_clear (&run);
   if (run.status != 0 || (any && !describe (units))) {
     units_clear (units);
     return false;
@@ -195,15 +192,13 @@ bool
 units_stop_is_cancelled (const char *volume)
 {
   char unit[UNIT_NAME_SIZE], type[16] = "";
-  struct run run = {
-      .argv = WORDS ("systemctl", "list-jobs", "--no-legend", "--full", unit),
-      .limit = SHOW_LIMIT,
-      .stderr_apart = true};
+  AUTO (run_clear) struct run run = {};
 
   snprintf (unit, sizeof unit, "twinlog-serving-stop@%s.service", volume);
-  if (run_one (&run) == 0)
+  run = run_ask (SHOW_LIMIT, WORDS ("systemctl", "list-jobs", "--no-legend",
+                                    "--full", unit));
+  if (run.status == 0)
     sscanf (run.output, "%*s %*s %15s", type);
-  run_clear (&run);
   return strcmp (type, "start") == 0;
 }
 

@@ -166,14 +166,13 @@ add_share (const struct search *s, struct share *share, json_t *lacking)
 static void
 add_configured (const struct search *s, json_t *lacking)
 {
-  struct run run = {.argv = WORDS ("testparm", "-sv"),
-                    .limit = ACKS_LIMIT,
-                    .stderr_apart = true};
+  AUTO (run_clear)
+  struct run run = run_ask (ACKS_LIMIT, WORDS ("testparm", "-sv"));
   struct share preset = {0}, share = {0}, *current = &preset;
   char word[8];
 
   /* Samba's server needs the package with testparm; its clients do not. */
-  if (run_one (&run) != 0 && run.status != RUN_MISSING)
+  if (run.status != 0 && run.status != RUN_MISSING)
     acks_add (s,
               "Samba's shares are unknown, because testparm %s; "
               "give their datasets sync=always",
@@ -192,7 +191,6 @@ add_configured (const struct search *s, json_t *lacking)
     else
       sscanf (line, " path = %4095[^\n]", current->path);
   add_share (s, &share, lacking);
-  run_clear (&run);
 }
 
 /* Those of net usershare, which sharesmb uses. */

@@ -104,16 +104,13 @@ read_files (struct reader *r, const char *pattern, unsigned depth)
 static int
 add_running (json_t *luns, int64_t limit)
 {
-  struct run run = {.argv =
-                        WORDS ("tgtadm", "--mode", "target", "--op", "show"),
-                    .limit = limit,
-                    .stderr_apart = true};
+  AUTO (run_clear) struct run run = {};
   char readonly[8] = "", type[16] = "", path[PATH_MAX] = "";
   const char *flags;
 
   if (access (host_path ("/var/run/tgtd/socket.0"), F_OK) == -1)
     return RUN_MISSING;
-  run_one (&run);
+  run = run_ask (limit, WORDS ("tgtadm", "--mode", "target", "--op", "show"));
   for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));) {
     sscanf (line, " Readonly: %7s", readonly);
     sscanf (line, " Backing store type: %15s", type);
@@ -130,7 +127,6 @@ add_running (json_t *luns, int64_t limit)
                    json_string_nocheck (type), "bsoflags",
                    json_string_nocheck (flags)));
   }
-  run_clear (&run);
   return run.status;
 }
 

@@ -30,10 +30,7 @@ rules_of (struct run *run, const char **argv)
 
   if (!run->output && serve_find_program (argv[0], file)) {
     argv[0] = file;
-    *run = (struct run){
-        .argv = argv, .limit = INSPECT_LIMIT, .stderr_apart = true};
-    run_one (run);
-    run->argv = NULL;
+    *run = run_ask (INSPECT_LIMIT, argv);
   }
   return run->output && run->status == 0 ? run->output : "";
 }
@@ -79,6 +76,5 @@ inspect_firewall (const struct tl_node_config *config, struct inspection *into)
     inspect_found (into, TL_FINDING_FIREWALL, "TCP port %u on %s", port,
                    floating.at[0].interface);
   for (unsigned i = 0; i < LISTINGS; i++)
-    if (listings[i].output)
-      run_clear (&listings[i]);
+    run_clear (&listings[i]);
 }

@@ -165,14 +165,11 @@ static bool
 differs (const char *name, const char *property, const char *value)
 {
   AUTO (run_clear)
-  struct run run = {.argv = (const char *[]){"zpool", "list", "-H", "-o",
-                                             property, name, NULL},
-                    .limit = INSPECT_LIMIT,
-                    .stderr_apart = true};
-  bool other = run_one (&run) == 0;
+  struct run run = run_ask (
+      INSPECT_LIMIT, WORDS ("zpool", "list", "-H", "-o", property, name));
 
   run.output[strcspn (run.output, "\n")] = '\0';
-  return other && run.output[0] && strcmp (run.output, value) != 0;
+  return run.status == 0 && run.output[0] && strcmp (run.output, value) != 0;
 }
 
 static void

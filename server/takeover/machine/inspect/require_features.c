@@ -51,14 +51,11 @@ bool
 require_features (const struct requiring *r, const char *pool)
 {
   AUTO (run_clear)
-  struct run run = {.argv =
-                        (const char *[]){"zpool", "get", "-H", "-o",
-                                         "property,value", "all", pool, NULL},
-                    .limit = INSPECT_LIMIT,
-                    .stderr_apart = true};
+  struct run run =
+      run_ask (INSPECT_LIMIT, WORDS ("zpool", "get", "-H", "-o",
+                                     "property,value", "all", pool));
   json_auto_t *known = known_features ();
 
-  run_one (&run);
   for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));)
     add_property (r, pool, known, line);
   return run.status == 0;
