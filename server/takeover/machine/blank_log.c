@@ -12,16 +12,6 @@
 #define CONTROL "/dev/loop-control"
 #define TRIES 20 /* another program may take the free device first */
 
-static void
-close_keeping_errno (int fd)
-{
-  int error = errno;
-
-  if (fd != -1)
-    close (fd);
-  errno = error;
-}
-
 static int
 labelled_file (uint64_t pool, uint64_t leaf)
 {
@@ -32,7 +22,7 @@ labelled_file (uint64_t pool, uint64_t leaf)
               pwrite (file, label, LABEL_BYTES, LABEL_SKIP) == LABEL_BYTES;
 
   if (!made)
-    close_keeping_errno (file);
+    cleanup_close (&file);
   return made ? file : -1;
 }
 
@@ -53,7 +43,8 @@ loop_device (int file)
 {
   struct loop_config config = {.fd = (uint32_t)file,
                                .info.lo_flags = LO_FLAGS_AUTOCLEAR};
-  int control = open_control (), device = -1;
+  AUTO_CLOSE int control = open_control ();
+  int device = -1;
 
   for (int i = 0; control != -1 && device == -1 && i < TRIES; i++) {
     int number = ioctl (control, LOOP_CTL_GET_FREE);
@@ -64,11 +55,10 @@ loop_device (int file)
     snprintf (path, sizeof path, "/dev/loop%d", number);
     device = open (path, O_RDWR | O_CLOEXEC);
     if (device != -1 && ioctl (device, LOOP_CONFIGURE, &config) == -1) {
-      close_keeping_errno (device);
+      cleanup_close (&device);
       device = -1;
     }
   }
-  close_keeping_errno (control);
   return device;
 }
 
@@ -91,13 +81,12 @@ link_to (int device, const char *path)
 int
 blank_log_open (const char *path, uint64_t pool, uint64_t leaf)
 {
-  int file = labelled_file (pool, leaf);
+  AUTO_CLOSE int file = labelled_file (pool, leaf);
   int device = file == -1 ? -1 : loop_device (file);
 
-  close_keeping_errno (file);
   if (device == -1 || link_to (device, path))
     return device;
-  close_keeping_errno (device);
+  cleanup_close (&device);
   return -1;
 }
 

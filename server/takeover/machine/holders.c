@@ -153,7 +153,7 @@ find_zvols (struct search *s)
 static const char *
 zvol_at (const struct search *s, const char *path)
 {
-  return json_string_value (json_object_get (s->zvols, path));
+  return string_in (s->zvols, path);
 }
 
 /* ---- Processes: after true, USE or PATH has the evidence ---- */

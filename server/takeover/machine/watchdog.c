@@ -45,10 +45,9 @@ has_rival (void)
   static enum tl_fact rival;
 
   if (rival == TL_UNKNOWN)
-    rival = exists ("/usr/sbin/sbd") || exists ("/usr/sbin/watchdog") ||
-                    exists ("/usr/sbin/watchdog-mux")
-                ? TL_YES
-                : TL_NO;
+    rival =
+        tl_fact_of (exists ("/usr/sbin/sbd") || exists ("/usr/sbin/watchdog") ||
+                    exists ("/usr/sbin/watchdog-mux"));
   return rival == TL_YES;
 }
 

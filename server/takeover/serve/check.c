@@ -5,9 +5,9 @@
 #include "lib/module.h"
 #include "lib/run.h"
 #include "file/mounts.h"
+#include "lib/journal.h"
 
 #include <libgen.h>
-#include <stdarg.h>
 #include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,11 +28,8 @@ static void __attribute__ ((format (printf, 2, 3)))
 report (struct checking *checking, const char *format, ...)
 {
   char line[2 * PATH_MAX];
-  va_list arguments;
 
-  va_start (arguments, format);
-  vsnprintf (line, sizeof line, format, arguments);
-  va_end (arguments);
+  FORMAT_INTO (line, format);
   checking->problem (checking->opaque, line, checking->partial);
   checking->problems++;
 }

@@ -1,4 +1,5 @@
 #include "serve/connections.h"
+#include "serve/serve.h"
 
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -19,19 +20,6 @@ connection_set_ports (struct connection *c, const char *ours,
 {
   c->server.v4.sin_port = htons ((uint16_t)strtoul (ours, NULL, base));
   c->client.v4.sin_port = htons ((uint16_t)strtoul (theirs, NULL, base));
-}
-
-bool
-connection_is_to (const struct connection *c,
-                  const struct serve_address *address)
-{
-  const union serve_socket *ip = &address->ip;
-
-  return c->server.any.sa_family == ip->any.sa_family &&
-         (ip->any.sa_family == AF_INET
-              ? c->server.v4.sin_addr.s_addr == ip->v4.sin_addr.s_addr
-              : IN6_ARE_ADDR_EQUAL (&c->server.v6.sin6_addr,
-                                    &ip->v6.sin6_addr));
 }
 
 char *
@@ -93,7 +81,7 @@ connections_each (const char *table, const struct serve_address *address,
     parse_address (remote, &c.client);
     connection_set_ports (&c, ours, theirs, 16);
     if (!is_loopback (&c.client) &&
-        (!address || connection_is_to (&c, address)))
+        (!address || serve_address_is (address, &c.server)))
       visit (&c, opaque);
   }
 }

@@ -16,8 +16,6 @@ typedef void connection_visitor (struct connection *connection, void *opaque);
 void *connection_bytes (union serve_socket *ip);
 void connection_set_ports (struct connection *c, const char *ours,
                            const char *theirs, int base);
-bool connection_is_to (const struct connection *c,
-                       const struct serve_address *address);
 
 /* The text of a table, to be freed; or NULL. */
 char *connections_load (const char *path);

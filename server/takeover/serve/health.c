@@ -47,19 +47,11 @@ write_record (const char *volume, enum service service,
 }
 
 void
-health_write (const char *volume, enum service service,
-              struct tl_service_seen is, const char *detail)
-{
-  write_record (volume, service, is, detail, "");
-}
-
-void
-health_write_degraded (const char *volume, struct tl_service_seen is,
-                       const char *detail, const char *advice)
+health_write_nfs (const char *volume, struct tl_service_seen is,
+                  const char *detail, const char *advice)
 {
   char line[HEALTH_ADVICE_SIZE + 16];
 
-  is.state = TL_SERVICE_DEGRADED;
   snprintf (line, sizeof line, "advice=%s\n", advice);
   write_record (volume, SERVICE_NFS, is, detail, advice[0] ? line : "");
 }

@@ -46,10 +46,8 @@ void health_count (struct health_series *series);
 /* 0 once the series has ended. */
 unsigned health_failures (const struct health_series *series);
 
-void health_write (const char *volume, enum service service,
-                   struct tl_service_seen is, const char *detail);
-void health_write_degraded (const char *volume, struct tl_service_seen is,
-                            const char *detail, const char *advice);
+void health_write_nfs (const char *volume, struct tl_service_seen is,
+                       const char *detail, const char *advice);
 void health_remove (const char *volume, enum service service);
 
 /* APPLIED is the list that the keeper has finished applying, or NULL. */

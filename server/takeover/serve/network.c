@@ -40,22 +40,27 @@ serve_link_flags (const struct serve_address *address)
 }
 
 bool
-serve_address_is_here (const struct serve_address *address)
+serve_address_is (const struct serve_address *address,
+                  const union serve_socket *ip)
 {
   const union serve_socket *ours = &address->ip;
+
+  return ip && ip->any.sa_family == ours->any.sa_family &&
+         (ip->any.sa_family == AF_INET
+              ? ip->v4.sin_addr.s_addr == ours->v4.sin_addr.s_addr
+              : IN6_ARE_ADDR_EQUAL (&ip->v6.sin6_addr, &ours->v6.sin6_addr));
+}
+
+bool
+serve_address_is_here (const struct serve_address *address)
+{
   struct ifaddrs *all;
   bool found = false;
 
   if (getifaddrs (&all) == -1)
     return false;
-  for (const struct ifaddrs *one = all; one && !found; one = one->ifa_next) {
-    const union serve_socket *ip = (const void *)one->ifa_addr;
-
-    if (ip && ip->any.sa_family == ours->any.sa_family)
-      found = ip->any.sa_family == AF_INET
-                  ? ip->v4.sin_addr.s_addr == ours->v4.sin_addr.s_addr
-                  : IN6_ARE_ADDR_EQUAL (&ip->v6.sin6_addr, &ours->v6.sin6_addr);
-  }
+  for (const struct ifaddrs *one = all; one && !found; one = one->ifa_next)
+    found = serve_address_is (address, (const void *)one->ifa_addr);
   freeifaddrs (all);
   return found;
 }

@@ -150,6 +150,10 @@ bool serve_rpcbind_listens (void);
 /* The IFF_ flags of the address's interface, or -1. */
 int serve_link_flags (const struct serve_address *address);
 
+/* IP may be NULL, or of any family. */
+bool serve_address_is (const struct serve_address *address,
+                       const union serve_socket *ip);
+
 /* Does an interface of this machine have ADDRESS? */
 bool serve_address_is_here (const struct serve_address *address);
 

@@ -5,12 +5,12 @@
 #include "lib/say.h"
 #include "machine/inspect/require.h"
 #include "lib/line.h"
+#include "lib/journal.h"
 
 #include "lib/fields.h"
 #include "machine/zfs/table.h"
 
 #include <fnmatch.h>
-#include <stdarg.h>
 #include <stdcountof.h>
 
 #define INHERITED "inherited from "
@@ -21,11 +21,8 @@ void
 acks_add (const struct search *s, const char *format, ...)
 {
   char line[1024], clean[sizeof line];
-  va_list list;
 
-  va_start (list, format);
-  vsnprintf (line, sizeof line, format, list);
-  va_end (list);
+  FORMAT_INTO (line, format);
   json_array_append_new (
       s->lines, tl_json_string (control_clean (line, clean, sizeof clean)));
 }
@@ -96,9 +93,7 @@ list (const struct search *s, const char *pool, int64_t limit)
   for (unsigned i = 0; i < table.n; i++) {
     char **row = table.rows[i];
 
-    if (!json_object_get (s->datasets, row[0]))
-      json_object_set_new_nocheck (s->datasets, row[0], json_object ());
-    json_object_set_new (json_object_get (s->datasets, row[0]), row[1],
+    json_object_set_new (require_member (s->datasets, row[0]), row[1],
                          json_pack ("[o, o]", json_string_nocheck (row[2]),
                                     json_string_nocheck (row[3])));
     if (strcmp (row[1], "type") == 0 && strcmp (row[2], "volume") == 0)

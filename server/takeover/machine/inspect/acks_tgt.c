@@ -3,7 +3,7 @@
  */
 #include "machine/inspect/acks_search.h"
 #include "file/file.h"
-#include "lib/fields.h"
+#include "machine/inspect/findings.h"
 
 #include <glob.h>
 #include <unistd.h>
@@ -62,9 +62,9 @@ take_line (struct reader *r, const char *key, const char *value)
     r->lun = NULL;
   else if (r->target && (strcmp (name, "backing-store") == 0 ||
                          strcmp (name, "direct-store") == 0)) {
-    if (!json_object_get (r->own, value))
-      json_object_set_new_nocheck (r->own, value, json_object ());
-    r->lun = key[0] == '<' ? json_object_get (r->own, value) : NULL;
+    json_t *lun = require_member (r->own, value);
+
+    r->lun = key[0] == '<' ? lun : NULL;
   } else if (r->target)
     json_object_set_new_nocheck (r->lun ?: r->target, key,
                                  json_string_nocheck (value));
@@ -118,10 +118,8 @@ add_running (json_t *luns, int64_t limit)
     flags = strstr (line, " Backing store flags:");
     if (!flags || path[0] != '/')
       continue;
-    if (!json_object_get (luns, path))
-      json_object_set_new_nocheck (luns, path, json_object ());
     json_object_update_new (
-        json_object_get (luns, path),
+        require_member (luns, path),
         json_pack ("{s:s, s:o, s:o}", "readonly",
                    strcmp (readonly, "Yes") == 0 ? "1" : "0", "bs-type",
                    json_string_nocheck (type), "bsoflags",

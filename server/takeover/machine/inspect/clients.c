@@ -34,7 +34,7 @@ judge (struct connection *c, void *opaque)
       status_is_true (s->seen, text_of (&c->client, client)))
     return;
   SERVE_FOR (one, &s->floating)
-    stays = stays && !connection_is_to (c, one);
+    stays = stays && !serve_address_is (one, &c->server);
   json_object_set_new (s->seen, client, json_boolean (stays));
   if (stays)
     inspect_also (s->into, TL_FINDING_OWN_ADDRESS, "%s (at %s)", client,

@@ -44,15 +44,9 @@ void filter_add (json_t *chains, const char *chain, enum tl_fact matches,
 bool filter_blocks (json_t *chains, const char *chain, bool drops_by_default);
 
 static inline enum tl_fact
-filter_fact (bool is)
-{
-  return is ? TL_YES : TL_NO;
-}
-
-static inline enum tl_fact
 filter_not (enum tl_fact fact)
 {
-  return fact == TL_UNKNOWN ? fact : filter_fact (fact == TL_NO);
+  return fact == TL_UNKNOWN ? fact : tl_fact_of (fact == TL_NO);
 }
 
 static inline enum tl_fact

@@ -60,10 +60,10 @@ match (const char *option, char **rest, const struct filter_packet *packet)
   if (is (option, "-p")) {
     const char *protocol = next_word (rest);
 
-    return filter_fact (is (protocol, "tcp") || is (protocol, "6"));
+    return tl_fact_of (is (protocol, "tcp") || is (protocol, "6"));
   }
   if (is (option, "-i"))
-    return filter_fact (filter_is_interface (next_word (rest), '+', packet));
+    return tl_fact_of (filter_is_interface (next_word (rest), '+', packet));
   if (is (option, "--dport") || is (option, "--dports"))
     return has_port (next_word (rest), packet->port);
   if (is (option, "--ctstate") || is (option, "--state"))

@@ -32,10 +32,10 @@ static struct field
 field_of (const json_t *left, const struct filter_packet *packet)
 {
   const json_t *payload = json_object_get (left, "payload");
-  const char *header = string_in (payload, "protocol") ?: "",
-             *name = string_in (payload, "field") ?: "",
-             *meta = string_in (json_object_get (left, "meta"), "key") ?: "",
-             *ct = string_in (json_object_get (left, "ct"), "key") ?: "";
+  const char *header = text_in (payload, "protocol"),
+             *name = text_in (payload, "field"),
+             *meta = text_in (json_object_get (left, "meta"), "key"),
+             *ct = text_in (json_object_get (left, "ct"), "key");
 
   if (AMONG (header, packet->v6 ? "ip" : "ip6", "udp", "udplite", "icmp",
              "icmpv6", "igmp", "sctp", "dccp", "esp", "ah"))
@@ -64,16 +64,16 @@ equals (struct field is, const json_t *value,
   const char *word = json_string_value (value);
 
   if (is.number && json_is_integer (low) && json_is_integer (high))
-    return filter_fact (json_integer_value (low) <= is.number &&
-                        is.number <= json_integer_value (high));
+    return tl_fact_of (json_integer_value (low) <= is.number &&
+                       is.number <= json_integer_value (high));
   if (!is.word || !word || word[0] == '@')
     return TL_UNKNOWN;
   if (is.is_interface)
-    return filter_fact (filter_is_interface (word, '*', packet));
+    return tl_fact_of (filter_is_interface (word, '*', packet));
   if (AMONG (is.word, "not dnat"))
     return AMONG (word, "dnat") ? TL_NO : TL_UNKNOWN;
   return AMONG (word, "untracked") ? TL_UNKNOWN
-                                   : filter_fact (AMONG (word, is.word));
+                                   : tl_fact_of (AMONG (word, is.word));
 }
 
 /* VALUES is one value, a set, or a list of flags. */

@@ -1,24 +1,21 @@
 #include "machine/inspect/findings.h"
 #include "lib/allocate.h"
-
-#include <stdarg.h>
+#include "lib/journal.h"
 
 #define MORE " and more"
 
-__attribute__ ((format (printf, 4, 0))) static void
+static void
 add (struct inspection *into, enum tl_finding finding, bool joins,
-     const char *format, va_list list)
+     char detail[INSPECT_DETAIL])
 {
-  const char *word = tl_finding_word (finding);
-  char detail[INSPECT_DETAIL], *all = into->details[finding];
+  char *all = into->details[finding];
   size_t used = strlen (all);
 
-  vsnprintf (detail, sizeof detail, format, list);
   detail[strcspn (detail, "\n")] = '\0';
-  if (into->each && !json_object_get (into->each, word))
-    json_object_set_new (into->each, word, json_object ());
-  json_object_set_new_nocheck (json_object_get (into->each, word), detail,
-                               json_true ());
+  if (into->each)
+    json_object_set_new_nocheck (
+        require_member (into->each, tl_finding_word (finding)), detail,
+        json_true ());
   if (!into->is.found.set.has[finding])
     memcpy (all, detail, strlen (detail) + 1);
   else if (!joins || strstr (all, MORE))
@@ -38,22 +35,20 @@ void
 inspect_found (struct inspection *into, enum tl_finding finding,
                const char *format, ...)
 {
-  va_list list;
+  char detail[INSPECT_DETAIL];
 
-  va_start (list, format);
-  add (into, finding, false, format, list);
-  va_end (list);
+  FORMAT_INTO (detail, format);
+  add (into, finding, false, detail);
 }
 
 void
 inspect_also (struct inspection *into, enum tl_finding finding,
               const char *format, ...)
 {
-  va_list list;
+  char detail[INSPECT_DETAIL];
 
-  va_start (list, format);
-  add (into, finding, true, format, list);
-  va_end (list);
+  FORMAT_INTO (detail, format);
+  add (into, finding, true, detail);
 }
 
 bool
@@ -113,6 +108,19 @@ answers_add (struct answers *all, const char *question)
   *answer = (struct cached_answer){0};
   snprintf (answer->question, sizeof answer->question, "%s", question);
   return answer;
+}
+
+bool
+inspect_has_dataset (const struct subject *m, const char *name)
+{
+  for (unsigned p = 0; name && p < m->facts->n_pools; p++) {
+    size_t length = strlen (m->pools[p]->name);
+
+    if (strncmp (name, m->pools[p]->name, length) == 0 &&
+        strchr ("/@", name[length]))
+      return true;
+  }
+  return false;
 }
 
 bool

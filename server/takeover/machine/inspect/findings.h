@@ -103,6 +103,15 @@ require_text (const json_t *requirement, size_t index)
   return json_string_value (json_array_get (requirement, index)) ?: "";
 }
 
+/* The object under KEY, which is added if it is new. */
+static inline json_t *
+require_member (json_t *object, const char *key)
+{
+  if (!json_object_get (object, key))
+    json_object_set_new_nocheck (object, key, json_object ());
+  return json_object_get (object, key);
+}
+
 #define FOR_REQUIRED(list, kind, item)                                         \
   for (size_t i_ = 0; ((item) = json_array_get (list, i_)); i_++)              \
     if (strcmp (require_text (item, 0), kind) == 0)
@@ -135,6 +144,9 @@ require_guid (const json_t *disk)
 {
   return report_number_of (json_array_get (disk, LEAF_GUID));
 }
+
+/* Is NAME a dataset or a snapshot of the pools?  It may be NULL. */
+bool inspect_has_dataset (const struct subject *m, const char *name);
 
 bool inspect_has_disk (const struct subject *m, uint64_t guid);
 

@@ -15,18 +15,6 @@ after (const char *text, const char *prefix)
                                                       : NULL;
 }
 
-static bool
-is_dataset (const struct subject *m, const char *name)
-{
-  for (unsigned p = 0; name && p < m->facts->n_pools; p++) {
-    const char *rest = after (name, m->pools[p]->name);
-
-    if (rest && strchr ("/@", rest[0]))
-      return true;
-  }
-  return false;
-}
-
 /* The device of a SOURCE such as UUID="1234", by the links of udev. */
 static bool
 resolve (const char *source, char device[PATH_MAX])
@@ -65,7 +53,8 @@ is_zvol (const struct subject *m, const char *source)
     memcpy (pattern + n, "/*", 3);
     deeper = glob (pattern, 0, NULL, &links) == 0;
     for (size_t i = 0; i < links.gl_pathc && !found; i++)
-      found = is_dataset (m, after (links.gl_pathv[i], host_path (ZVOLS))) &&
+      found = inspect_has_dataset (
+                  m, after (links.gl_pathv[i], host_path (ZVOLS))) &&
               realpath (links.gl_pathv[i], real) && strcmp (real, device) == 0;
     globfree (&links);
   }
@@ -96,12 +85,12 @@ needs_pools (const struct requiring *r, const struct mntent *line)
     return true;
   if (strcmp (line->mnt_type, "zfs") == 0 ||
       strcmp (line->mnt_type, "auto") == 0) {
-    if (is_dataset (r->m, source))
+    if (inspect_has_dataset (r->m, source))
       return true;
   } else if (strchr (source, '#')) /* PROGRAM#PATH of FUSE */
     source = strchr (source, '#') + 1;
-  return is_dataset (r->m, after (source, ZVOLS)) || is_zvol (r->m, source) ||
-         (source[0] == '/' && has_path (r, source));
+  return inspect_has_dataset (r->m, after (source, ZVOLS)) ||
+         is_zvol (r->m, source) || (source[0] == '/' && has_path (r, source));
 }
 
 /* OPTION begins with "no", and a later option without that undoes it. */

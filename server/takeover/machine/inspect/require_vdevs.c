@@ -7,15 +7,6 @@
 
 #include "lib/fields.h"
 
-static bool
-is_ours (const struct subject *m, const char *pool)
-{
-  for (unsigned p = 0; p < m->facts->n_pools; p++)
-    if (strcmp (m->pools[p]->name, pool) == 0)
-      return true;
-  return false;
-}
-
 /* A log that is being replaced is not on_volume, but has a partition. */
 static bool
 is_other_volume (const struct listed_leaf *leaf)
@@ -92,7 +83,7 @@ require_vdevs (const struct requiring *r)
   for (unsigned i = 0; i < listing.n; i++) {
     const struct listed_leaf *leaf = &listing.leaves[i];
 
-    if (is_ours (r->m, leaf->pool) && leaf->guid != 0)
+    if (inspect_has_dataset (r->m, leaf->pool) && leaf->guid != 0)
       json_array_append_new (r->list,
                              json_pack ("[s, o, o, i, i, i, i]", "disk",
                                         tl_json_string (leaf->path),
