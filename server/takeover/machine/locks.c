@@ -7,11 +7,10 @@
 #include <sys/stat.h>
 
 /* A command and a unit have different environments, and must meet here. */
-static void
-lock_path (const char *name, char path[PATH_MAX])
+static const char *
+lock_path (const char *name)
 {
-  snprintf (path, PATH_MAX, "%s",
-            host_path ("/run/twinlog-%s.%s", here.options.volume, name));
+  return host_path ("/run/twinlog-%s.%s", here.options.volume, name);
 }
 
 static int
@@ -41,12 +40,9 @@ lock_within (int fd, int operation, int64_t limit)
 int
 machine_lock (const char *name, int64_t limit)
 {
-  char path[PATH_MAX];
-
   if (host_root ()[0])
     mkdir (host_path ("/run"), 0755);
-  lock_path (name, path);
-  return lock_within (open_lock (path, O_CREAT), LOCK_EX, limit);
+  return lock_within (open_lock (lock_path (name), O_CREAT), LOCK_EX, limit);
 }
 
 static bool
@@ -60,23 +56,16 @@ is_locked (const char *path)
 bool
 machine_is_locked (const char *name)
 {
-  char path[PATH_MAX];
-
-  lock_path (name, path);
-  return is_locked (path);
+  return is_locked (lock_path (name));
 }
 
 bool
 machine_is_importing (void)
 {
-  char pattern[PATH_MAX];
   AUTO (globfree) glob_t locks = {0};
-  bool locked;
-  int status;
+  int status = glob (lock_path (IMPORT_LOCK "*"), GLOB_ERR, NULL, &locks);
+  bool locked = status != 0 && status != GLOB_NOMATCH;
 
-  lock_path (IMPORT_LOCK "*", pattern);
-  status = glob (pattern, GLOB_ERR, NULL, &locks);
-  locked = status != 0 && status != GLOB_NOMATCH;
   for (size_t i = 0; i < locks.gl_pathc && !locked; i++)
     locked = is_locked (locks.gl_pathv[i]);
   return locked;

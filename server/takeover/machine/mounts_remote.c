@@ -81,12 +81,9 @@ void
 mounts_detach_remote (const struct file_systems *all)
 {
   struct tl_mount_table mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE));
-  json_auto_t *points = json_array ();
 
   while (tl_mounts_next (&mounts))
     if (is_in_the_way (&mounts, all))
-      json_array_append_new (points, json_string_nocheck (mounts.point));
+      detach (mounts.point);
   tl_mounts_close (&mounts);
-  for (size_t i = 0; i < json_array_size (points); i++)
-    detach (require_text (points, i));
 }

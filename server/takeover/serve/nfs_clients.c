@@ -107,7 +107,7 @@ serve_clients (const struct serve_config *at_start, bool notify)
     nfs_notify_turn (&notices, config, directory);
     nfs_name_record (config, directory);
     if (report_grace (directory, &silent, second == LONG_GRACE) && !settled) {
-      nfs_times_settle (config, directory);
+      nfs_times_settle (directory);
       settled = true;
     }
     if (second % FORGET_SECONDS == 0)

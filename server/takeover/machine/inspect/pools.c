@@ -198,11 +198,10 @@ static bool
 list_requirements (struct requiring *r)
 {
   const struct subject *m = r->m;
-  char dataset[POOL_NAME_SIZE];
   bool listed;
 
   if (m->config && m->config->serve_nfs &&
-      !require_dataset_of (m, m->config->serve_nfs, dataset))
+      !require_dataset_of (m, m->config->serve_nfs))
     inspect_found (r->into, TL_FINDING_NFS_OFF_POOL, "%s",
                    m->config->serve_nfs);
   r->list = json_array ();

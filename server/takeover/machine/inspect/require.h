@@ -61,9 +61,8 @@ json_t *require_mounts (void);
 /* The dataset that has PATH; empty for another file system. */
 const char *require_mount_of (const char *path);
 
-/* Is PATH on a mounted dataset of the pools?  Then DATASET is its name. */
-bool require_dataset_of (const struct subject *m, const char *path,
-                         char dataset[POOL_NAME_SIZE]);
+/* The same, but NULL unless it is a dataset of the pools. */
+const char *require_dataset_of (const struct subject *m, const char *path);
 
 /* ---- require_keys.c ---- */
 

@@ -69,19 +69,17 @@ require_mount_of (const char *path)
   return json_string_value (mount) ?: "";
 }
 
-bool
-require_dataset_of (const struct subject *m, const char *path,
-                    char dataset[POOL_NAME_SIZE])
+const char *
+require_dataset_of (const struct subject *m, const char *path)
 {
-  size_t length;
+  const char *dataset = require_mount_of (path);
+  size_t length = strcspn (dataset, "/");
 
-  snprintf (dataset, POOL_NAME_SIZE, "%s", require_mount_of (path));
-  length = strcspn (dataset, "/");
   for (unsigned p = 0; p < m->facts->n_pools; p++)
     if (strlen (m->pools[p]->name) == length &&
         strncmp (m->pools[p]->name, dataset, length) == 0)
-      return true;
-  return false;
+      return dataset;
+  return NULL;
 }
 
 /* Add the row of each dataset to ALL, by its name. */
@@ -157,12 +155,11 @@ is_mounted_first (const json_t *holder, const json_t *root)
 static bool
 stays_locked (const struct requiring *r, const json_t *all, const json_t *root)
 {
-  char holder[POOL_NAME_SIZE];
+  const char *holder =
+      key_file (root) ? require_dataset_of (r->m, key_file (root)) : NULL;
 
   return is (root, LOCATION, "prompt") ||
-         (key_file (root) &&
-          require_dataset_of (r->m, key_file (root), holder) &&
-          !is_mounted_first (json_object_get (all, holder), root));
+         (holder && !is_mounted_first (json_object_get (all, holder), root));
 }
 
 /* Before the first agent has noted anything, setup asks what it would note. */
@@ -267,14 +264,12 @@ add_key (const struct requiring *r, const json_t *root, const json_t *row,
 {
   const char *key = key_file (root) ?: "",
              *point = require_text (row, MOUNTPOINT);
-  char holder[POOL_NAME_SIZE];
   json_t *value;
 
   if (is (row, KEY, "unavailable") && is_automatic (row))
-    key = require_locked (
-        r, require_text (row, ROOT),
-        key[0] && require_dataset_of (r->m, key, holder) ? "" : key,
-        key_format (root));
+    key = require_locked (r, require_text (row, ROOT),
+                          key[0] && require_dataset_of (r->m, key) ? "" : key,
+                          key_format (root));
   value = mounts ? tl_json_string (key) : json_null ();
   json_object_set_new (keys, require_text (row, NAME), value);
   if (is (row, IS_MOUNTED, "no") && !is (row, CANMOUNT, "off") &&

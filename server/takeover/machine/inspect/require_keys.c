@@ -128,13 +128,12 @@ require_key (const struct requiring *r, const char *dataset, const char *file,
              const char *format)
 {
   int check = ask (r, try_key, file, dataset);
-  char holder[POOL_NAME_SIZE];
 
   format = limited (format);
   if (check == UNUSABLE || check == DENIED)
     inspect_found (r->into, TL_FINDING_KEY_MISSING,
                    "%s; put its key into %s on both machines", dataset, file);
-  if (require_dataset_of (r->m, file, holder)) {
+  if (require_dataset_of (r->m, file)) {
     require_link (r, file);
     return; /* it moves with the pool */
   }

@@ -14,21 +14,20 @@
 static bool
 is_inside_pools (const struct requiring *r, const char *path)
 {
-  char copy[PATH_MAX], dataset[POOL_NAME_SIZE];
+  char copy[PATH_MAX];
 
   snprintf (copy, sizeof copy, "%s", path);
-  return require_dataset_of (r->m, dirname (copy), dataset);
+  return require_dataset_of (r->m, dirname (copy));
 }
 
 bool
 require_is_on_pools (const struct requiring *r, const char *path)
 {
-  char dataset[POOL_NAME_SIZE];
   const json_t *item;
   size_t i;
 
   if (r->serves)
-    return require_dataset_of (r->m, path, dataset);
+    return require_dataset_of (r->m, path);
   json_array_foreach (r->list, i, item) {
     const char *kind = require_text (item, 0), *place = require_text (item, 1);
 
