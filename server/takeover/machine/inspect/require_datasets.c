@@ -322,9 +322,7 @@ warn_of_locked (const struct requiring *r, const char *pool)
   }
 }
 
-/* After zfs unshare, or a zfs mount without zfs share.  Before OpenZFS 2.0
- * there is no such file.
- */
+/* After zfs unshare, or a zfs mount without zfs share. */
 static void
 find_unshared (const struct requiring *r, json_t *all)
 {
