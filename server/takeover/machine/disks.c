@@ -70,7 +70,7 @@ machine_try_paths (enum trial_command command, const struct disk *disk,
 bool
 machine_refresh_sizes (const struct labelled *pool, int64_t limit)
 {
-  const char *(*argv)[3] = allocate (pool->n, sizeof *argv);
+  AUTO_FREE const char *(*argv)[3] = allocate (pool->n, sizeof *argv);
   AUTO_FREE struct run *runs = allocate (pool->n, sizeof *runs);
   unsigned n = 0;
 
@@ -85,7 +85,6 @@ machine_refresh_sizes (const struct labelled *pool, int64_t limit)
   run_all (runs, n);
   for (unsigned i = 0; i < n; i++)
     run_clear (&runs[i]);
-  free (argv);
   return n > 0;
 }
 
@@ -104,8 +103,7 @@ machine_find_luns (struct labelled *const *pools, unsigned n, int64_t limit)
       *APPEND (argv, words) = pools[p]->disks[i].whole;
   *APPEND (argv, words) = NULL;
   run.argv = argv;
-  run_one (&run);
-  return run.status == 0;
+  return run_one (&run) == 0;
 }
 
 char *

@@ -184,7 +184,7 @@ static bool
 has_open (const struct search *s, struct mounts view, const char *pid,
           char path[PATH_MAX])
 {
-  glob_t fds = matches (host_path ("/proc/%s/fd/*", pid));
+  AUTO (globfree) glob_t fds = matches (host_path ("/proc/%s/fd/*", pid));
   bool has = false;
 
   for (size_t i = 0; i < fds.gl_pathc && !has; i++) {
@@ -202,7 +202,6 @@ has_open (const struct search *s, struct mounts view, const char *pid,
           id && is_pool_mount (view, strtoul (strchr (id, ':') + 1, NULL, 10));
     }
   }
-  globfree (&fds);
   return has;
 }
 
@@ -283,6 +282,7 @@ has_stacked (const struct search *s, char who[WHO])
 
   host_text (host_path ("/proc/swaps"), swaps, sizeof swaps);
   json_object_foreach (s->zvols, node, name) {
+    AUTO (globfree)
     glob_t above =
         matches (host_path ("/sys/class/block/%s/holders/*", basename (node)));
 
@@ -291,7 +291,6 @@ has_stacked (const struct search *s, char who[WHO])
       has = say (who, "%s uses the zvol %s",
                  above.gl_pathc ? basename (above.gl_pathv[0]) : "swap",
                  json_string_value (name));
-    globfree (&above);
   }
   return has;
 }
@@ -299,7 +298,7 @@ has_stacked (const struct search *s, char who[WHO])
 static bool
 has_loop (const struct search *s, char who[WHO])
 {
-  glob_t loops = matches (host_path ("/sys/block/loop*"));
+  AUTO (globfree) glob_t loops = matches (host_path ("/sys/block/loop*"));
   char file[PATH_MAX];
   bool has = false;
 
@@ -311,7 +310,6 @@ has_loop (const struct search *s, char who[WHO])
     if (zvol_at (s, file) || is_on_pool (s->mounts, file))
       has = say (who, "%s uses %s", name, zvol_at (s, file) ?: file);
   }
-  globfree (&loops);
   return has;
 }
 
@@ -320,7 +318,7 @@ has_loop (const struct search *s, char who[WHO])
 static json_t *
 search (struct search *s)
 {
-  glob_t processes = matches (host_path ("/proc/[1-9]*"));
+  AUTO (globfree) glob_t processes = matches (host_path ("/proc/[1-9]*"));
   char space[PATH_MAX], who[WHO];
 
   s->found = json_object ();
@@ -333,7 +331,6 @@ search (struct search *s)
   if ((has_mount (s, who) || has_stacked (s, who) || has_loop (s, who)) &&
       !units_may_release (&s->stopped))
     json_object_set_new_nocheck (s->found, who, json_string_nocheck (who));
-  globfree (&processes);
   clear_mounts (s->mounts);
   json_decref (s->zvols);
   return s->found;
@@ -344,10 +341,10 @@ machine_pool_holder (const char *pool, char who[256])
 {
   int64_t end = machine_now () + LASTS;
   struct search s = {.pool = pool, .stopped.volume = here.options.volume};
-  json_t *lasting = search (&s), *clause, *now;
+  json_auto_t *lasting = search (&s);
+  json_t *clause, *now;
   const char *key;
   void *next;
-  bool held;
 
   for (unsigned i = 0; i < LASTS / PAUSE && json_object_size (lasting) &&
                        (i == 0 || machine_now () < end);
@@ -361,9 +358,7 @@ machine_pool_holder (const char *pool, char who[256])
     lasting = now;
   }
   clause = json_object_iter_value (json_object_iter (lasting));
-  held = clause != NULL;
-  say (who, "%s", held ? json_string_value (clause) : "");
-  json_decref (lasting);
+  say (who, "%s", json_string_value (clause) ?: "");
   free (s.stopped.names);
-  return held;
+  return clause != NULL;
 }

@@ -68,34 +68,29 @@ machine_sleep (int time)
 bool
 machine_is_stopping (void)
 {
-  struct run run = {
-      .argv = (const char *[]){"systemctl", "is-system-running", NULL},
-      .limit = PATIENCE};
-  bool stopping;
+  AUTO (run_clear)
+  struct run run = {.argv = WORDS ("systemctl", "is-system-running"),
+                    .limit = PATIENCE};
 
   run_one (&run);
-  stopping = strcmp (run.output, "stopping\n") == 0;
-  run_clear (&run);
-  return stopping;
+  return is (run.output, "stopping\n");
 }
 
 bool
 machine_units_are_ending (void)
 {
-  struct run run = {
-      .argv = (const char *[]){"systemctl", "list-jobs", "--no-legend", NULL},
-      .limit = PATIENCE};
+  AUTO (run_clear)
+  struct run run = {.argv = WORDS ("systemctl", "list-jobs", "--no-legend"),
+                    .limit = PATIENCE};
   char *rest, *line, unit[256], type[16], state[16];
-  bool ending = false;
 
   run_one (&run);
   for (rest = run.output; (line = strsep (&rest, "\n"));)
     if (sscanf (line, "%*s %255s %15s %15s", unit, type, state) == 3 &&
         strncmp (unit, "twinlog", 7) != 0 && is (type, "stop") &&
         is (state, "running"))
-      ending = true;
-  run_clear (&run);
-  return ending;
+      return true;
+  return false;
 }
 
 void

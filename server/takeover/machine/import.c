@@ -215,9 +215,7 @@ label_logs (const struct import_order *order)
   AUTO (listing_clear) struct listing all = {};
   struct outcome end = import_list (order, &all);
 
-  if (end.status == 0)
-    end = lost_logs_label (order->pool, &all);
-  return end;
+  return end.status == 0 ? lost_logs_label (order->pool, &all) : end;
 }
 
 struct outcome

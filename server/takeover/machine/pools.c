@@ -112,8 +112,8 @@ machine_export (const char *pool, bool aloud, int lock)
 void
 machine_keep_out_of_cache (const char *pool)
 {
-  struct run run = {.argv = (const char *[]){"zpool", "list", "-H", "-o",
-                                             "cachefile", pool, NULL},
+  struct run run = {.argv =
+                        WORDS ("zpool", "list", "-H", "-o", "cachefile", pool),
                     .limit = PATIENCE};
   bool cached = run_one (&run) == 0 && strcmp (run.output, "none\n") != 0;
 
@@ -122,7 +122,7 @@ machine_keep_out_of_cache (const char *pool)
     return;
   inform ("setting cachefile=none on pool %s, so that no boot imports it",
           pool);
-  run.argv = (const char *[]){"zpool", "set", "cachefile=none", pool, NULL};
+  run.argv = WORDS ("zpool", "set", "cachefile=none", pool);
   run_aloud (&run);
   run_clear (&run);
 }

@@ -1,15 +1,16 @@
 #include "machine/pools_file.h"
 #include "lib/host.h"
+#include "lib/cleanup.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 
 void
 pools_file_read (const char *volume, enum tl_file_kind kind,
                  struct pools_file *file)
 {
-  char why[TL_WHY], *text = NULL;
+  AUTO_FREE char *text = NULL;
+  char why[TL_WHY];
   int fd = tl_file_open (host_path (POOLS_FILE, volume), O_RDONLY | O_NONBLOCK,
                          kind, why);
   size_t length;
@@ -21,5 +22,4 @@ pools_file_read (const char *volume, enum tl_file_kind kind,
   if (fd != -1)
     text = tl_file_load (fd, &length);
   pools_file_parse (text, file);
-  free (text);
 }

@@ -104,7 +104,7 @@ static void
 add_nvme_paths (struct block block, struct counts *counts)
 {
   char subsystem[8], namespace[8];
-  glob_t paths = {0};
+  AUTO (globfree) glob_t paths = {0};
 
   if (sscanf (block.name, "nvme%7[0-9]n%7[0-9]", subsystem, namespace) != 2)
     return;
@@ -112,7 +112,6 @@ add_nvme_paths (struct block block, struct counts *counts)
         NULL, &paths);
   for (size_t i = 0; i < paths.gl_pathc; i++)
     add_counts (paths.gl_pathv[i], counts);
-  globfree (&paths);
 }
 
 /* No READS if the device is not counted: ZFS has at least read its labels. Only

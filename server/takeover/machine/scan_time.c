@@ -52,7 +52,7 @@ static void
 restore (int flags)
 {
   long site[SCANS] = {0};
-  int fd = open_record (0);
+  AUTO_CLOSE int fd = open_record (0);
   bool done = fd != -1 && flock (fd, LOCK_EX | flags) == 0 &&
               read (fd, site, sizeof site) > 0;
 
@@ -60,7 +60,6 @@ restore (int flags)
     done = site[i] <= LOW || get (i) != LOW || set (i, site[i]);
   if (done && ftruncate (fd, 0) == -1)
     tl_log (TL_WARNING, "cannot clear " RECORD ": %m");
-  machine_unlock (fd);
 }
 
 /* The guard outlives every holder, since it has a session of its own.  Its

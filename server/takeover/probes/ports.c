@@ -1,6 +1,7 @@
 /* The ports and cards below VLANs, bonds and bridges, according to sysfs. */
 #include "probes/probes.h"
 #include "lib/host.h"
+#include "lib/cleanup.h"
 
 #include <dirent.h>
 #include <fnmatch.h>
@@ -73,17 +74,14 @@ static void
 collect (struct ports *ports, const char *name, unsigned levels)
 {
   const struct dirent *entry;
-  DIR *directory;
+  AUTO_CLOSEDIR DIR *directory = NULL;
 
   if (add_port (ports, name) || levels == 0)
     return;
   directory = opendir (host_path ("/sys/class/net/%s", name));
-  if (!directory)
-    return;
-  while ((entry = readdir (directory)))
+  while (directory && (entry = readdir (directory)))
     if (strncmp (entry->d_name, LOWER, strlen (LOWER)) == 0)
       collect (ports, entry->d_name + strlen (LOWER), levels - 1);
-  closedir (directory);
 }
 /* NOLINTEND(misc-no-recursion) */
 

@@ -3,6 +3,7 @@
  */
 #include "serve/serve.h"
 #include "lib/host.h"
+#include "lib/cleanup.h"
 
 #include <dirent.h>
 #include <string.h>
@@ -56,7 +57,7 @@ has_uplink (const char *name, unsigned levels)
 {
   enum tl_fact found = TL_UNKNOWN;
   const struct dirent *entry;
-  DIR *directory;
+  AUTO_CLOSEDIR DIR *directory = NULL;
 
   if (has (name, "device"))
     return TL_YES;
@@ -71,7 +72,6 @@ has_uplink (const char *name, unsigned levels)
       if (below != TL_UNKNOWN)
         found = passes_frames (lower) ? below : TL_NO;
     }
-  closedir (directory);
   return found == TL_UNKNOWN && has (name, "bonding") ? TL_YES : found;
 }
 /* NOLINTEND(misc-no-recursion) */

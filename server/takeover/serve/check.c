@@ -6,6 +6,7 @@
 #include "lib/run.h"
 #include "file/mounts.h"
 #include "lib/journal.h"
+#include "lib/cleanup.h"
 
 #include <libgen.h>
 #include <stdcountof.h>
@@ -262,7 +263,7 @@ check_units (struct checking *checking)
 static void
 check_degraded (struct checking *checking)
 {
-  struct export_lines all = exports_lines (false);
+  AUTO (exports_clear) struct export_lines all = exports_lines (false);
   char why[HEALTH_ADVICE_SIZE] = "";
 
   checking->partial = true;
@@ -272,7 +273,6 @@ check_degraded (struct checking *checking)
       exports_describe (line, why, sizeof why);
       report (checking, "%s", why);
     }
-  exports_clear (&all);
   check_programs (checking, "nfs-kernel-server", WORDS ("nfsdcld"));
   if (serve_nfs_has_v3 ()) {
     check_programs (checking, "nfs-common", WORDS ("rpc.statd", "sm-notify"));

@@ -66,7 +66,8 @@ serve_configure (struct serve_config *config, const char *file,
 bool
 serve_recall (struct serve_config *config, const char *file)
 {
-  char text[PATH_MAX], *record;
+  AUTO_FREE char *record = NULL;
+  char text[PATH_MAX];
   bool good;
 
   *config = (struct serve_config){.file = file};
@@ -77,7 +78,6 @@ serve_recall (struct serve_config *config, const char *file)
   record_value (record, "serve-nfs", config->nfs, sizeof config->nfs);
   if (good && record_value (record, "serve-address", text, sizeof text))
     good = serve_list_parse (&config->addresses, text);
-  free (record);
   return good;
 }
 

@@ -1,5 +1,6 @@
 #include "serve/connections.h"
 #include "serve/serve.h"
+#include "lib/cleanup.h"
 
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -25,18 +26,14 @@ connection_set_ports (struct connection *c, const char *ours,
 char *
 connections_load (const char *path)
 {
-  FILE *file = fopen (path, "re");
+  AUTO_FCLOSE FILE *file = fopen (path, "re");
   char *text = NULL;
   size_t size;
 
-  if (!file)
-    return NULL;
-  if (getdelim (&text, &size, '\0', file) == -1) {
-    free (text);
-    text = NULL;
-  }
-  fclose (file);
-  return text;
+  if (file && getdelim (&text, &size, '\0', file) != -1)
+    return text;
+  free (text);
+  return NULL;
 }
 
 /* The kernel prints an address as words of 32 bits in the machine's order. */

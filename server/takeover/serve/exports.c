@@ -316,7 +316,8 @@ copy_mounted (FILE *from, FILE *to)
 static bool
 rewrite (void)
 {
-  FILE *from = fopen (host_path (ZFS_EXPORTS), "re"), *to;
+  AUTO_FCLOSE FILE *from = fopen (host_path (ZFS_EXPORTS), "re");
+  FILE *to;
   struct tl_replacement with = {.mode = 0666};
   AUTO_FREE char *text = NULL;
   size_t size;
@@ -326,7 +327,6 @@ rewrite (void)
     return errno == ENOENT;
   to = allocated (open_memstream (&text, &size));
   done = copy_mounted (from, to);
-  fclose (from);
   fclose (to);
   with.text = allocated (text);
   return done && tl_file_replace (AT_FDCWD, host_path (ZFS_EXPORTS), &with) ==

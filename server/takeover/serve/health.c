@@ -3,6 +3,7 @@
 #include "lib/clock.h"
 #include "lib/host.h"
 #include "lib/record.h"
+#include "lib/cleanup.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -70,12 +71,11 @@ health_write_addresses (const char *volume, struct tl_service_seen is,
 bool
 health_has_applied (const char *volume, const char *list)
 {
-  char *record = record_load (
+  AUTO_FREE char *record = record_load (
       open (path_of (volume, SERVICE_ADDRESS), O_RDONLY | O_CLOEXEC));
   char applied[SERVE_LIST_SIZE];
 
   record_value (record, "applied", applied, sizeof applied);
-  free (record);
   return strcmp (applied, list[0] ? list : "none") == 0;
 }
 
@@ -125,7 +125,8 @@ read_names (const char *record, const char *key, const char *prefix,
 static void
 read_grace (struct health_grace *grace, struct health_silent *silent)
 {
-  char *record = record_load (open (host_path (GRACE), O_RDONLY | O_CLOEXEC));
+  AUTO_FREE char *record =
+      record_load (open (host_path (GRACE), O_RDONLY | O_CLOEXEC));
   char text[32];
 
   if (is_recent (record) && record_value (record, "ended", text, sizeof text)) {
@@ -133,14 +134,14 @@ read_grace (struct health_grace *grace, struct health_silent *silent)
     grace->awaited = read_names (record, "awaited", "client", grace->names);
     silent->count = read_names (record, "silent", "silent", silent->names);
   }
-  free (record);
 }
 
 struct health
 health_read (const char *volume, enum service service, bool configured)
 {
   struct health health = {0};
-  char text[32], *record;
+  AUTO_FREE char *record = NULL;
+  char text[32];
 
   if (!is_started (volume, service)) {
     health.is.state = configured ? TL_SERVICE_STOPPED : TL_SERVICE_OFF;
@@ -158,7 +159,6 @@ health_read (const char *volume, enum service service, bool configured)
     record_value (record, "detail", health.detail, sizeof health.detail);
     record_value (record, "advice", health.advice, sizeof health.advice);
   }
-  free (record);
   if (service == SERVICE_NFS && (health.is.state == TL_SERVICE_UP ||
                                  health.is.state == TL_SERVICE_DEGRADED))
     read_grace (&health.grace, &health.silent);

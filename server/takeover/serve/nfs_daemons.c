@@ -2,6 +2,7 @@
 #include "serve/nfs.h"
 #include "lib/child.h"
 #include "lib/run.h"
+#include "lib/cleanup.h"
 
 #include <glob.h>
 #include <stdio.h>
@@ -31,16 +32,14 @@ has_inotify (pid_t pid)
   static const char inotify[] = "anon_inode:inotify";
   char pattern[64], target[sizeof inotify];
   bool found = false;
-  glob_t fds;
+  AUTO (globfree) glob_t fds = {0};
 
   snprintf (pattern, sizeof pattern, "/proc/%d/fd/*", pid);
-  if (glob (pattern, GLOB_NOSORT, NULL, &fds) != 0)
-    return false;
+  glob (pattern, GLOB_NOSORT, NULL, &fds);
   for (size_t i = 0; i < fds.gl_pathc && !found; i++)
     found = readlink (fds.gl_pathv[i], target, sizeof target) ==
                 sizeof inotify - 1 &&
             memcmp (target, inotify, sizeof inotify - 1) == 0;
-  globfree (&fds);
   return found;
 }
 

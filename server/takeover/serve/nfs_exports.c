@@ -294,14 +294,11 @@ apply (struct plan *plan, bool hurry, int64_t retries)
 int
 nfs_exports_apply (const struct serve_config *config)
 {
-  struct plan plan = begin (config, true);
-  int status;
+  AUTO (end) struct plan plan = begin (config, true);
 
   if (access (SERVE_EXPORTS_FAULT, F_OK) == 0)
     try_lines (&plan);
-  status = apply (&plan, true, 0);
-  end (&plan);
-  return status;
+  return apply (&plan, true, 0);
 }
 
 static bool
@@ -323,7 +320,7 @@ is_retry_due (const json_t *record)
 void
 nfs_exports_repair (const struct serve_config *config, bool changed)
 {
-  struct plan plan = begin (config, false);
+  AUTO (end) struct plan plan = begin (config, false);
   json_auto_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL),
               *cause = NULL;
   const json_t *before = json_object_get (record, "cause");
@@ -352,7 +349,6 @@ nfs_exports_repair (const struct serve_config *config, bool changed)
     store_record (json_pack ("{s:O*, s:o, s:i}", "cause", before, "result",
                              fault ("an export is missing", advice, true),
                              "retries", RETRIES));
-  end (&plan);
 }
 
 const char *

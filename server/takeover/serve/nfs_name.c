@@ -22,13 +22,13 @@ static unsigned
 load (int state, const struct serve_addresses *ours, char name[SIZE],
       struct serve_addresses *list)
 {
-  char *record = record_load (openat (state, NFS_NAME, O_RDONLY | O_CLOEXEC));
+  AUTO_FREE char *record =
+      record_load (openat (state, NFS_NAME, O_RDONLY | O_CLOEXEC));
   char text[SERVE_LIST_SIZE];
   unsigned shared = 0;
 
   record_value (record, "name", name, SIZE);
   record_value (record, "addresses", text, sizeof text);
-  free (record);
   serve_list_parse (list, text);
   SERVE_FOR (one, ours)
     shared += serve_list_find (list, one) != NULL;

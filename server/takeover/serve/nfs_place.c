@@ -101,12 +101,10 @@ fault_of_errno (void)
 static enum fault
 try_file (int directory)
 {
-  int fd = openat (directory, ".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600);
+  AUTO_CLOSE int fd =
+      openat (directory, ".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600);
 
-  if (fd == -1)
-    return errno == EOPNOTSUPP ? SOUND : fault_of_errno ();
-  close (fd);
-  return SOUND;
+  return fd != -1 || errno == EOPNOTSUPP ? SOUND : fault_of_errno ();
 }
 
 /* FD is the directory if it EXISTS, and otherwise its nearest ancestor.  BROKEN
@@ -274,7 +272,6 @@ int
 serve_state_prepare (const struct serve_config *config)
 {
   AUTO_CLOSE int pool = -1;
-  int status = TL_DONE;
   enum fault fault;
 
   if (nfs_is_in_ram ())
@@ -284,11 +281,12 @@ serve_state_prepare (const struct serve_config *config)
     fault = fault_of_errno ();
   note (config, fault);
   if (pool == -1 && fault != FULL && !has_pool (config))
-    status = serve_complain (TL_FAILED, "%s: serve-nfs=%s", config->file,
-                             advice_for (config, OFF_POOL));
-  else if (fault != SOUND)
-    status = enter_ram (config, fault == FOREIGN ? -1 : pool);
-  return status == TL_DONE && nfs_is_in_ram () ? prepare_in_ram () : status;
+    return serve_complain (TL_FAILED, "%s: serve-nfs=%s", config->file,
+                           advice_for (config, OFF_POOL));
+  if (fault != SOUND &&
+      enter_ram (config, fault == FOREIGN ? -1 : pool) != TL_DONE)
+    return TL_FAILED;
+  return nfs_is_in_ram () ? prepare_in_ram () : TL_DONE;
 }
 
 /* A directory that has become foreign was sound a moment ago, and its records

@@ -4,6 +4,7 @@
  */
 #include "serve/nfs.h"
 #include "serve/connections.h"
+#include "lib/cleanup.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -16,14 +17,12 @@ each_recorded (const struct serve_address *address, int state,
                connection_visitor *visit, void *opaque)
 {
   int fd = openat (state, SERVE_CONNECTIONS, O_RDONLY | O_CLOEXEC);
-  FILE *list = fd == -1 ? NULL : fdopen (fd, "r");
+  AUTO_FCLOSE FILE *list = fd == -1 ? NULL : fdopen (fd, "r");
   struct connection c = {address->ip, address->ip};
   char ours[6], ip[INET6_ADDRSTRLEN], theirs[6];
   bool applies = true;
 
-  if (!list)
-    return;
-  while (fscanf (list, "%5s %45s %5s", ours, ip, theirs) == 3)
+  while (list && fscanf (list, "%5s %45s %5s", ours, ip, theirs) == 3)
     if (ours[0] == '#') {
       ip[strcspn (ip, "/")] = '\0';
       applies = strcmp (ip, address->text) == 0;
@@ -32,7 +31,6 @@ each_recorded (const struct serve_address *address, int state,
       connection_set_ports (&c, ours, theirs, 10);
       visit (&c, opaque);
     }
-  fclose (list);
 }
 
 static void
@@ -137,12 +135,10 @@ nfs_count_connected (const struct serve_addresses *addresses)
   struct counter counter = {.port = serve_nfs_port ()};
 
   SERVE_FOR (one, addresses) {
-    char *table = connections_load (
+    AUTO_FREE char *table = connections_load (
         one->ip.any.sa_family == AF_INET6 ? CONNECTIONS_V6 : CONNECTIONS_V4);
 
-    if (table)
-      connections_each (table, one, count, &counter);
-    free (table);
+    connections_each (table ?: "", one, count, &counter);
   }
   return counter.n;
 }

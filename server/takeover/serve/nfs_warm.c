@@ -48,12 +48,10 @@ void
 nfs_warm_begin (const struct serve_config *config)
 {
   char list[LIST], fewest[LIST], most[24];
-  int state = serve_state_open (config);
+  AUTO_CLOSE int state = serve_state_open (config);
   unsigned connections = nfs_count_recorded (&config->addresses, state);
   long threads;
 
-  if (state != -1)
-    close (state);
   host_line (POOL_THREADS, list, sizeof list);
   threads = count_threads (list, fewest);
   if (!host_line (MAX_CONNECTIONS, most, sizeof most))

@@ -62,7 +62,7 @@ static int
 tell (const char *const *words, const struct units *units, unsigned kinds,
       unsigned states, int64_t limit)
 {
-  struct run run = {.limit = limit};
+  AUTO (run_clear) struct run run = {.limit = limit};
 
   if (!has (units, kinds, states))
     return 0;
@@ -70,7 +70,6 @@ tell (const char *const *words, const struct units *units, unsigned kinds,
   run_one (&run);
   if (run.status != RUN_HUNG || limit != ROUND) /* another round follows */
     say_output (&run, "systemctl");
-  run_clear (&run);
   free ((void *)run.argv);
   return run.status;
 }

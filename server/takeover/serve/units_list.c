@@ -64,14 +64,13 @@ static const char *
 take_properties (struct unit *unit, const char *text)
 {
   const char *end = strstr (text, "\n\n") ?: strchr (text, '\0'), *before;
-  char *own = allocate ((size_t)(end - text) + 3, 1);
+  AUTO_FREE char *own = allocate ((size_t)(end - text) + 3, 1);
 
   sprintf (own, "\n%.*s\n", (int)(end - text), text);
   before = strstr (own, "\nBefore=");
   unit->before = units_names_in (before ? strchr (before, '=') + 1 : "");
   unit->state = state_in (own);
   unit->oneshot = says (own, "Type", "oneshot");
-  free (own);
   return end + strspn (end, "\n");
 }
 

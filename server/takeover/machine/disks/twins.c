@@ -1,4 +1,5 @@
 #include "machine/disks/twins.h"
+#include "lib/cleanup.h"
 
 #include "lib/allocate.h"
 #include "lib/host.h"
@@ -45,10 +46,9 @@ static struct units
 list_units (void)
 {
   struct units units = {0};
-  glob_t names;
+  AUTO (globfree) glob_t names = {0};
 
-  if (glob (host_path ("/sys/class/block/sd*"), 0, NULL, &names) != 0)
-    return units;
+  glob (host_path ("/sys/class/block/sd*"), 0, NULL, &names);
   for (size_t i = 0; i < names.gl_pathc; i++) {
     struct unit unit;
 
@@ -57,7 +57,6 @@ list_units (void)
     if (identify (&unit))
       *APPEND (units.at, units.n) = unit;
   }
-  globfree (&names);
   return units;
 }
 

@@ -88,7 +88,7 @@ list (const struct search *s, const char *pool, int64_t limit)
       .columns = "name,property,value,source",
       .properties = "type,sync,sharenfs,sharesmb,acltype,xattr,readonly",
       .limit = limit > 0 ? limit : 1};
-  struct zfs_table table = zfs_table_read (&query, 4);
+  AUTO (zfs_table_clear) struct zfs_table table = zfs_table_read (&query, 4);
 
   for (unsigned i = 0; i < table.n; i++) {
     char **row = table.rows[i];
@@ -99,7 +99,6 @@ list (const struct search *s, const char *pool, int64_t limit)
     if (strcmp (row[1], "type") == 0 && strcmp (row[2], "volume") == 0)
       add_zvol (s, row[0]);
   }
-  zfs_table_clear (&table);
   return table.status == 0;
 }
 
@@ -270,7 +269,8 @@ bool
 acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
            json_t *lines, json_t *served)
 {
-  struct search s = {lines, json_object (), json_object (), served};
+  json_auto_t *datasets = json_object (), *zvols = json_object ();
+  struct search s = {lines, datasets, zvols, served};
   int64_t end = clock_milliseconds () + limit;
   bool listed = true;
 
@@ -291,7 +291,5 @@ acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
     acks_of_tgt (&s);
     acks_of_attributes (&s);
   }
-  json_decref (s.datasets);
-  json_decref (s.zvols);
   return listed;
 }

@@ -92,13 +92,12 @@ static void
 each (const struct search *s, const char *pattern,
       void (*judge_one) (const struct search *s, const char *directory))
 {
-  glob_t found = {0};
+  AUTO (globfree) glob_t found = {0};
 
   glob (host_path (CONFIGFS "%s", pattern), GLOB_BRACE | GLOB_ONLYDIR, NULL,
         &found);
   for (size_t i = 0; i < found.gl_pathc; i++)
     judge_one (s, found.gl_pathv[i]);
-  globfree (&found);
 }
 
 void

@@ -33,7 +33,7 @@ name_units (const struct units *units, enum unit_state state, const char *is,
 static bool
 inspect_units (const struct subject *m, struct inspection *into)
 {
-  struct units units = {0};
+  AUTO (units_clear) struct units units = {0};
   bool settled = true;
 
   if (require_has_units (m) && host_has_systemd () &&
@@ -51,7 +51,6 @@ inspect_units (const struct subject *m, struct inspection *into)
         (strcmp (units.at[i].name, "rtslib-fb-targetctl.service") == 0 ||
          strcmp (units.at[i].name, "tgt.service") == 0))
       settled = false;
-  units_clear (&units);
   return settled;
 }
 

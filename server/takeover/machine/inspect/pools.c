@@ -234,7 +234,8 @@ inspect_hazards (const struct requiring *r)
 void
 inspect_pools (struct subject *m, struct inspection *into)
 {
-  json_t *required = m->required, *lacks;
+  json_t *required = m->required;
+  json_auto_t *lacks = json_object ();
   bool serves = m->facts->n_pools > 0, suspended = false, movable = true;
   bool listed;
   struct requiring r = {.m = m, .into = into, .list = required};
@@ -271,12 +272,10 @@ inspect_pools (struct subject *m, struct inspection *into)
   if (!movable || !require_check_vdevs (&r))
     inspect_withdraw (into, TL_FINDING_MOVE_ONLY);
   require_check_features (&r);
-  lacks = json_object ();
   require_check_keys (&r, lacks);
   require_check_locked (&r, lacks);
   require_check_paths (&r, lacks);
   require_check_offers (&r, lacks);
-  json_decref (lacks);
   require_check_services (&r);
   require_check_groups (&r);
 }

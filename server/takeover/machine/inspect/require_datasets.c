@@ -326,12 +326,12 @@ warn_of_locked (const struct requiring *r, const char *pool)
 static void
 find_unshared (const struct requiring *r, json_t *all)
 {
-  json_t *exports, *row;
+  json_auto_t *exports = json_object ();
+  json_t *row;
   const char *name;
 
   if (access (host_path (ZFS_EXPORTS), R_OK) == -1)
     return;
-  exports = json_object ();
   exports_read (host_path (ZFS_EXPORTS), exports);
   json_object_foreach (all, name, row) {
     const char *point = require_text (row, MOUNTPOINT);
@@ -341,7 +341,6 @@ find_unshared (const struct requiring *r, json_t *all)
         !json_object_get (exports, point))
       inspect_also (r->into, TL_FINDING_EXTRA_EXPORT, "sharenfs of %s", name);
   }
-  json_decref (exports);
 }
 
 bool
@@ -350,33 +349,32 @@ require_datasets (const struct requiring *r)
   json_auto_t *all = json_object (), *shared = json_object ();
   json_auto_t *keys = json_object (), *sharenfs = json_object ();
   json_t *row;
-  bool listed = true, locked = false;
+  bool locked = false;
   const char *name;
 
-  for (unsigned p = 0; p < r->m->facts->n_pools && listed; p++)
-    listed = list (r->m->pools[p]->name, all);
-  if (listed) {
-    json_object_foreach (all, name, row)
-      if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off"))
-        json_object_set_new (shared, name, json_object ());
-    find_unshared (r, all);
-    require_exports (r, shared);
-    json_object_foreach (all, name, row) {
-      json_t *directories = json_object_get (shared, name), *value;
-      const char *directory;
+  for (unsigned p = 0; p < r->m->facts->n_pools; p++)
+    if (!list (r->m->pools[p]->name, all))
+      return false;
+  json_object_foreach (all, name, row)
+    if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off"))
+      json_object_set_new (shared, name, json_object ());
+  find_unshared (r, all);
+  require_exports (r, shared);
+  json_object_foreach (all, name, row) {
+    json_t *directories = json_object_get (shared, name), *value;
+    const char *directory;
 
-      locked = locked || is (row, KEY, "unavailable");
-      add_key (r, json_object_get (all, require_text (row, ROOT)), row,
-               judge (r, all, row, directories != NULL), keys);
-      if (!is (row, SHARENFS, "off") &&
-          (is (row, IS_MOUNTED, "yes") || is_automatic (row)))
-        json_object_set (sharenfs, name, json_array_get (row, MOUNTPOINT));
-      json_object_foreach (directories, directory, value)
-        judge_place (r, row, directory, keys);
-    }
-    require_offers (r, keys, sharenfs);
+    locked = locked || is (row, KEY, "unavailable");
+    add_key (r, json_object_get (all, require_text (row, ROOT)), row,
+             judge (r, all, row, directories != NULL), keys);
+    if (!is (row, SHARENFS, "off") &&
+        (is (row, IS_MOUNTED, "yes") || is_automatic (row)))
+      json_object_set (sharenfs, name, json_array_get (row, MOUNTPOINT));
+    json_object_foreach (directories, directory, value)
+      judge_place (r, row, directory, keys);
   }
+  require_offers (r, keys, sharenfs);
   for (unsigned p = 0; p < r->m->facts->n_pools && locked; p++)
     warn_of_locked (r, r->m->pools[p]->name);
-  return listed;
+  return true;
 }
