@@ -78,11 +78,13 @@ def carries(site):
     serves(b, before, 'a move')
     equal(takeover.warnings(b, *REASONS), [], 'the warnings after a move')
 
-    b.run("zfs share tank/closed && zfs unmount 'tank/read only'")
+    b.run('zfs share tank/closed')
     b.wait('exportfs -s | grep /tank/closed')  # it may follow the bad line
     before = served(b)
-    b.wait("test -z \"$(zfs get -H -s local twinlog:mounted tank/closed"
-           " 'tank/read only')\" && zpool sync")
+    # The bad line costs an export, so this unmount is not noted.
+    b.run("zfs unmount 'tank/read only'")
+    b.wait('test -z "$(zfs get -H -s local twinlog:mounted tank/closed)" &&'
+           ' zpool sync')
     a.run(f'mount -t nfs -o hard,vers=4.2 {site.floating}:/home /home')
     b.power_cut()
     takeover.await_service(a)
