@@ -26,19 +26,23 @@ services_are_stopped (void)
 
 /* systemd ignores the stop of a target that has not started, unless the unit
  * that writes RECORD_STOPPED runs.  That unit does not start while a stop of
- * the agent's own is under way.
+ * the agent's own is under way.  RECORD_STARTED comes first, since the watcher
+ * may begin such a stop meanwhile, and remove it.
  */
 void
 services_expect_stop (const struct agent *a)
 {
+  bool first = !machine_has_record (RECORD_STARTED, 0);
+
   if (a->options.dry_run || !machine_has_services () || services_are_stopped ())
     return;
-  if (!machine_has_record (RECORD_STARTED, 0)) {
+  if (first) {
     services_note (a, RECORD_SERVED, false);
     services_note (a, RECORD_STOPPED, false);
-  }
-  if (machine_set_services (SERVICES_EXPECT_STOP))
     services_note (a, RECORD_STARTED, true);
+  }
+  if (!machine_set_services (SERVICES_EXPECT_STOP) && first)
+    services_note (a, RECORD_STARTED, false);
 }
 
 /* ---- The record of the served pools ---- */

@@ -126,6 +126,8 @@ units_stop (struct sim *sim, struct machine *machine, bool off)
          machine->name);
   system->leaves = true;
   machine->stopping = off;
+  for (unsigned p = 0; p < POOLS; p++)
+    machine->imports[p].may_restore = true; /* a move begins */
   machine->stopped = false;
 }
 
