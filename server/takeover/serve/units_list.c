@@ -167,7 +167,8 @@ units_list (const char *volume, struct units *units)
   snprintf (target, sizeof target, "twinlog-serving@%s.target", volume);
   run =
       run_ask (SHOW_LIMIT, WORDS ("systemctl", "show", "-P", "Wants", target));
-  rest = names = units_names_in (run.output);
+  names = units_names_in (run.output);
+  rest = names;
   for (const char *name; (name = strsep (&rest, " "));)
     if (name[0]) {
       struct unit unit = {.kind = kind_of (name), .state = UNIT_CHANGING};

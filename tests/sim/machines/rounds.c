@@ -296,6 +296,7 @@ settle (struct sim *sim)
   if (!adopt_tick (sim) || !is_settled (sim))
     all->settled_since = sim->now;
   if (sim->now - all->settled_since > DEADLINE) {
+    live_restart (sim); /* the next round has a fault of its own */
     next_round (sim);
     return;
   }
