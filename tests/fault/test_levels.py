@@ -104,8 +104,11 @@ class Machine(alerts.Machine):
         equal(self.levels(text)[0], level, f'the level of {text!r}')
 
     def warnings(self):
+        """For a node that is down, its link accepts a connection and closes it.
+        """
         return [line for level, _, line in self.entries()
-                if level <= WARNING and HOST not in line]
+                if level <= WARNING and HOST not in line
+                and 'it does not answer TLS' not in line]
 
     def log_lines(self):
         return ['<%d>%s: %s' % entry for entry in self.entries()]

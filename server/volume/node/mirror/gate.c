@@ -133,12 +133,8 @@ refuse (struct tl_conn *conn, const char *reason)
 {
   struct tl_node *node = conn->node;
 
-  /* A peer that is stopping also ends one handshake, and is no stranger. */
-  if (conn->dialled && node->gate.has_met)
-    node->gate.has_met = false;
-  else
-    tl_gate_stranger (node, conn->dialled ? &conn->listed : &conn->from,
-                      conn->dialled, reason);
+  tl_gate_stranger (node, conn->dialled ? &conn->listed : &conn->from,
+                    conn->dialled, reason);
   tl_conn_end (conn);
   node->gate.attempt += conn->dialled;
   if (conn->dialled && !conn->renews) {
@@ -183,7 +179,6 @@ proved (struct tl_conn *conn)
     refuse (conn, "the keys of this node changed meanwhile");
     return;
   }
-  gate->has_met = true;
   if (conn->dialled)
     gate->attempt = 0;
   else

@@ -24,8 +24,7 @@ struct tl_gate {
   bool strict;          /* no plain peer, even if the pin would admit one */
   struct tl_strangers strangers;
   unsigned attempt; /* dials that failed in a row: the next takes another key */
-  bool has_met; /* a handshake has succeeded, and no dialled one failed since */
-  uint64_t spent; /* time, until when strangers have had their handshakes */
+  uint64_t spent;   /* time, until when strangers have had their handshakes */
 
   /* The thread that computes the steps of handshakes, once there is one.  Those
    * of libuv may all wait for a disk that hangs.
