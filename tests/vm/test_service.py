@@ -209,7 +209,8 @@ def bad_export_is_foretold(site):
     table = site.a.text('cat /var/lib/nfs/etab')
     for machine in site.nodes:
         machine.run(f'mkdir -p /etc/exports.d; echo "/tank *(sqash)" >{file}')
-        machine.wait(f'twinlog check {VOLUME} | grep "1 of {file}.*sqash"')
+        machine.wait(f'twinlog check {VOLUME} 2>&1 |'
+                     f' grep "1 of {file}.*sqash"')
         machine.run(f'rm {file}')
     equal(site.a.text('cat /var/lib/nfs/etab'), table, 'the exports')
     takeover.await_ready(site.a)
