@@ -205,6 +205,8 @@ struct machine {
   enum power power;
   bool import_failed; /* its last one */
   bool device, serving;
+  /* It last served its pools, or had none; and had then failed to for long. */
+  uint64_t sound_at, unsound_at;
   bool records_stop;    /* the unit runs that records a stop of the target */
   bool stopped;         /* the administrator's stop stands */
   uint64_t held_until;  /* a process keeps pool 0 busy */

@@ -66,6 +66,10 @@ applies (const struct sim *sim, enum row row)
 
   if (row >= ACTIVE_CLIENTS && row <= OWN_MOVE_KILLED)
     return all->sees_links;
+  /* T13: a fault that soon returns has lasted, and may be due already. */
+  if (row == SERVICE_NO_STANDBY && all->of[all->active].unsound_at &&
+      sim->now < all->of[all->active].unsound_at + 120 * SECOND)
+    return false;
   if (row >= SERVICE_DOWN)
     return !brake_is_set (sim);
   if (row == PROOF || row == HOLDER_STILL)

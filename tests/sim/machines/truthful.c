@@ -64,6 +64,11 @@ truthful_tick (struct sim *sim, struct machine *machine)
   if (!is_plain (sim, machine) ||
       clients_served (sim, machine) != clients_expected (sim))
     machine->flawed_at = sim->now;
+  if (!machine_has_pool (sim, machine) ||
+      (machine->serving && !nfs_fails (sim, machine)))
+    machine->sound_at = sim->now;
+  else if (sim->now > machine->sound_at + NOTICES_IN)
+    machine->unsound_at = sim->now;
   if (is_plain (sim, machine) && own->json &&
       own->made + REPORTS_EVERY > sim->now)
     lie = falsehood (sim, machine);
