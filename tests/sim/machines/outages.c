@@ -181,6 +181,7 @@ type_key (struct sim *sim, struct machine *machine, uint64_t until)
   TRACE (sim, "operator: types a passphrase on %s", machine->name);
   sim->machines.typed_at = sim->now;
   sim->machines.pools[0].shares |= TYPED;
+  machine->imports[0].removed &= ~TYPED;
   machine->imports[0].keys |= TYPED;
   machine->imports[0].mounts |= TYPED;
   machine->imports[0].exports |= TYPED;
