@@ -8,8 +8,9 @@ from lib import pair
 from lib.pair import (FAILED, MIB, REFUSED, TIMED_OUT, UNREACHABLE, USAGE,
                       check, contains, equal, wait_for)
 from lib.vm import storage
-from lib.vm.attached import (agent, clients, create_kept_pair, kernel_is_quiet,
-                             kill_node, log_of, start_log, write_block)
+from lib.vm.attached import (agent, attach_again_beside_udev, clients,
+                             create_kept_pair, kernel_is_quiet, kill_node,
+                             log_of, start_log, write_block)
 from lib.vm.machines import Lab
 from lib.vm.storage import (NAME, NBDKIT_SOCKET, SOCKET, VOLUME, attach, detach,
                             twinlog)
@@ -143,6 +144,7 @@ def test_device():
     equal(lab.a.text(f'readlink -f {NAME}'), '/dev/nbd0', NAME)
     twinlog(lab.a, 'detach --device /dev/nbd0')
     is_gone(lab.a)
+    attach_again_beside_udev(lab.a, '/dev/nbd2')
     check_foreground(lab.a)
     check_dead(lab.a)
 

@@ -15,9 +15,10 @@ from lib.pair import (BLOCK, FAILED, MIB, REFUSED, TIMED_OUT, check, contains,
                       equal, wait_for)
 from lib.rounds import work_until
 from lib.vm import machines, storage, targets
-from lib.vm.attached import (FAILS, KEPT, agent, create_kept_pair, in_place,
-                             kernel_is_quiet, kill_node, log_of, start_log,
-                             suspend_node, write_block)
+from lib.vm.attached import (FAILS, KEPT, agent, attach_again_beside_udev,
+                             create_kept_pair, in_place, kernel_is_quiet,
+                             kill_node, log_of, start_log, suspend_node,
+                             write_block)
 from lib.vm.machines import SLOW
 from lib.vm.storage import NAME, NBDKIT_SOCKET, VOLUME, attach, detach, twinlog
 
@@ -102,6 +103,7 @@ def check_device(machine):
         detach(machine)
     contains(attach(machine, f'--driver ublk --socket {NBDKIT_SOCKET}', FAILED),
              ['--driver nbd'], "ublk on nbdkit's socket")
+    attach_again_beside_udev(machine, '/dev/ublkb5')
 
 
 def check_partitions(machine):

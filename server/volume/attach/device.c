@@ -183,7 +183,8 @@ is_device (const char *path, int index)
 }
 
 /* udev opens each device to see what it is, and waits there if the device has
- * no connection; nothing depends on its answer.
+ * no connection; nothing depends on its answer.  Its child "(spawn)" has that
+ * descriptor too, until it executes the program of a rule.
  */
 static bool
 only_looks (const char *pid)
@@ -196,7 +197,8 @@ only_looks (const char *pid)
   if (!file || !fgets (name, sizeof name, file))
     return false;
   return strcmp (name, "(udev-worker)\n") == 0 ||
-         strcmp (name, "systemd-udevd\n") == 0;
+         strcmp (name, "systemd-udevd\n") == 0 ||
+         strcmp (name, "(spawn)\n") == 0;
 }
 
 static bool

@@ -83,6 +83,25 @@ def end_load(machine, seconds=120):
     load_goes_on(machine)
 
 
+def attach_again_beside_udev(machine, device):
+    """udev has DEVICE open at the detach, and again or still at the attach."""
+    def look():
+        machine.run('rm -f /tmp/looks; mkfifo /tmp/never || true')
+        machine.spawn('printf "(spawn)" >/proc/self/comm;'
+                      f' exec 3<{device} 4<>/tmp/never; : >/tmp/looks;'
+                      ' read -t 3 <&4', '/dev/null')
+        machine.wait('test -e /tmp/looks')
+
+    storage.attach(machine, f'--device {device}')
+    look()
+    storage.detach(machine)
+    if 'nbd' in device:  # a free ublk device has no node
+        look()
+    storage.attach(machine, f'--device {device}')
+    write_block(machine)
+    storage.detach(machine)
+
+
 def kernel_is_quiet(machine):
     """No request of a device has failed so far."""
     said = machine.text('dmesg')
