@@ -38,7 +38,7 @@ def inner_skips():
 
 
 def inner_fails():
-    raise pair.Failure('it does')
+    raise pair.Failure('it does\nin two lines')
 
 
 def inner_crashes():
@@ -108,7 +108,7 @@ def test_skip():
     run_inner('passes', 'skips', status=0, says=['ok inner_passes', skipped])
     run_inner('skips', status=77, says=[skipped])
     run_inner('skips', 'fails', status=1,
-              says=[skipped, 'FAILED inner_fails: it does'])
+              says=[skipped, 'FAILED inner_fails: it does | in two lines'])
 
 
 def test_server_gone():

@@ -219,7 +219,9 @@ def main(*tests):
                 show_logs()
                 errors.append(str(error))
         if errors:
-            print(f'FAILED {test.__name__}: {"; ".join(errors)}', flush=True)
+            # The runner's summary repeats only this line.
+            cause = '; '.join(errors).strip().replace('\n', ' | ')
+            print(f'FAILED {test.__name__}: {cause}', flush=True)
             failed += 1
         elif ran:
             print(f'ok {test.__name__} ({time.monotonic() - began:.1f} s)',
