@@ -162,7 +162,7 @@ detach_plain (const struct attach_options *options, int index)
   char text[512];
   int status;
 
-  if (!options->disconnect && device_in_use (index, text, sizeof text))
+  if (!options->disconnect && device_stays_in_use (index, text, sizeof text))
     return refuse_in_use (options->control, options->volume, index, text);
   status = attach_disconnect (index, text, sizeof text);
   if (status != TL_DONE)
@@ -194,7 +194,7 @@ detach_volume (const struct attach_options *options)
     return status;
   if (index == DEVICE_NONE)
     return report (volume, "not attached");
-  if (!options->disconnect && device_in_use (index, who, sizeof who))
+  if (!options->disconnect && device_stays_in_use (index, who, sizeof who))
     return refuse_in_use (options->control, volume, index, who);
   /* Its agent would connect the device again. */
   status = lock_take_over (&lock, volume, index, error, sizeof error);

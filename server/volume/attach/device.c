@@ -3,6 +3,7 @@
 #include "blockdev/sysfs.h"
 #include "blockdev/timeouts.h"
 #include "lib/cleanup.h"
+#include "lib/clock.h"
 
 #include "core/view.h"
 
@@ -10,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +19,8 @@
 #include <unistd.h>
 
 #define INDEX_MOST 1048575
+#define READER_TIME 3000 /* milliseconds for a process to close the device */
+#define INTERVAL 50      /* milliseconds between looks */
 
 int
 device_parse (const char *name)
@@ -183,8 +187,7 @@ is_device (const char *path, int index)
 }
 
 /* udev opens each device to see what it is, and waits there if the device has
- * no connection; nothing depends on its answer.  Its child "(spawn)" has that
- * descriptor too, until it executes the program of a rule.
+ * no connection; nothing depends on its answer.
  */
 static bool
 only_looks (const char *pid)
@@ -197,8 +200,7 @@ only_looks (const char *pid)
   if (!file || !fgets (name, sizeof name, file))
     return false;
   return strcmp (name, "(udev-worker)\n") == 0 ||
-         strcmp (name, "systemd-udevd\n") == 0 ||
-         strcmp (name, "(spawn)\n") == 0;
+         strcmp (name, "systemd-udevd\n") == 0;
 }
 
 static bool
@@ -238,14 +240,12 @@ find_process (int index, char *who, size_t size)
 /* Whoever mounts, imports, swaps to or stacks on a device, or on a partition
  * of it, claims the whole for itself.
  */
-bool
-device_in_use (int index, char *who, size_t size)
+static bool
+is_claimed (int index, char *who, size_t size)
 {
   char path[32];
   AUTO_CLOSE int fd = -1;
 
-  if (find_process (index, who, size))
-    return true;
   snprintf (path, sizeof path, "/dev/%s", device_word (index).text);
   fd = open (path, O_RDONLY | O_EXCL | O_CLOEXEC | O_NONBLOCK);
   if (fd == -1 && errno == EBUSY) {
@@ -255,4 +255,23 @@ device_in_use (int index, char *who, size_t size)
     return true;
   }
   return false;
+}
+
+bool
+device_in_use (int index, char *who, size_t size)
+{
+  return find_process (index, who, size) || is_claimed (index, who, size);
+}
+
+bool
+device_stays_in_use (int index, char *who, size_t size)
+{
+  int64_t until = clock_milliseconds () + READER_TIME;
+
+  while (find_process (index, who, size)) {
+    if (clock_milliseconds () >= until)
+      return true;
+    poll (NULL, 0, INTERVAL);
+  }
+  return is_claimed (index, who, size);
 }

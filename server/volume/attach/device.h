@@ -60,6 +60,11 @@ uint64_t device_size (int index);
 /* Who uses the device or a partition of it?  False: nobody. */
 bool device_in_use (int index, char *who, size_t size);
 
+/* The same, after a short wait for a process that only looks, such as blkid or
+ * a program of udev's rules.
+ */
+bool device_stays_in_use (int index, char *who, size_t size);
+
 /* The first line of a file of the device's directory in sysfs; false: there is
  * none.
  */

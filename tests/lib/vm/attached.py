@@ -87,9 +87,9 @@ def attach_again_beside_udev(machine, device):
     """udev has DEVICE open at the detach, and again or still at the attach."""
     def look():
         machine.run('rm -f /tmp/looks; mkfifo /tmp/never || true')
-        machine.spawn('printf "(spawn)" >/proc/self/comm;'
+        machine.spawn('printf blkid >/proc/self/comm;'
                       f' exec 3<{device} 4<>/tmp/never; : >/tmp/looks;'
-                      ' read -t 3 <&4', '/dev/null')
+                      ' read -t 2 <&4', '/dev/null')
         machine.wait('test -e /tmp/looks')
 
     storage.attach(machine, f'--device {device}')
