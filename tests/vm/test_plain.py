@@ -43,7 +43,7 @@ def beta_dies(plain):
     plain.boot(plain.beta)
 
 
-def both_crash(plain):
+def crash_both(plain):
     """Only the files since the last transaction group may be lost."""
     plain.alpha.run('zpool sync')
     kept = storage.received(plain.alpha)
@@ -52,6 +52,10 @@ def both_crash(plain):
     with open(plain.alpha.records, 'wb') as records:
         records.writelines(kept)
     plain.boot(*plain.site.nodes)
+
+
+def both_crash(plain):
+    crash_both(plain)
     plain.follow('both crash')
     plain.swap()
     plain.check_served()
@@ -113,6 +117,24 @@ def test_life():
         print(f'---- {event}: {time.monotonic() - began:.0f} s', flush=True)
 
 
+def test_interrupted():
+    """The acceptance of a loss ends between the label and the import."""
+    plain = PlainPair()
+    plain.await_two_copies()
+    crash_both(plain)
+    (beta, command), = plain.commands('both crash')
+    plain.await_action(beta, '--accept-loss')
+    beta.spawn('until test -e /sys/block/nbd0/backend; do sleep 0.1; done;'
+               ' sleep 600 </dev/nbd0 & echo $! >/tmp/reader', '/dev/null')
+    said = beta.run(f'{command} 2>&1', may_fail=True).output.decode()
+    contains(said, ['an empty log', 'has it open', 'run the command again'],
+             'the command beside a reader that stays')
+    beta.run('kill $(cat /tmp/reader)')
+    plain.type(beta, command)
+    plain.swap()
+    plain.check_served()
+
+
 def kill_nbdkit(plain):
     """It is started again, and beta must not import beside alpha."""
     plain.alpha.run('kill -KILL $(pidof nbdkit); while pidof nbdkit; do'
@@ -170,4 +192,4 @@ def test_faults():
 
 if __name__ == '__main__':
     print(f'seed {SEED}', flush=True)
-    pair.main(test_life, test_faults)
+    pair.main(test_life, test_interrupted, test_faults)

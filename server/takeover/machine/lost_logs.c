@@ -9,6 +9,13 @@ is_closed_log (const struct listed_leaf *leaf)
   return leaf->class == VDEV_LOG && !leaf->open;
 }
 
+/* It opens if an earlier run has labelled it, and imported nothing. */
+static bool
+is_log_on_volume (const struct listed_leaf *leaf)
+{
+  return leaf->class == VDEV_LOG && leaf->on_volume;
+}
+
 /* The /dev/nbdN or /dev/ublkbN that has LEAF; or DEVICE_NONE. */
 static int
 device_of (const struct listed_leaf *leaf)
@@ -87,12 +94,13 @@ lost_logs_find (struct options *o)
   import_list (
       &(struct import_order){.pool = &(struct labelled){0}, .lock = -1}, &all);
   for (unsigned i = 0; i < all.n && !typed; i++)
-    if (is_closed_log (&all.leaves[i]) && all.leaves[i].on_volume)
+    if (is_log_on_volume (&all.leaves[i]))
       add_pool (o, all.leaves[i].pool);
   device = o->n_pools == 0 ? only_device (&all) : DEVICE_NONE;
   for (const struct listed_leaf *leaf = all.leaves; leaf < all.leaves + all.n;
        leaf++) {
-    if (!is_closed_log (leaf) || device_of (leaf) == DEVICE_NONE)
+    if (!(is_closed_log (leaf) || is_log_on_volume (leaf)) ||
+        device_of (leaf) == DEVICE_NONE)
       continue;
     if (device_of (leaf) == device)
       add_pool (o, leaf->pool);
@@ -106,22 +114,24 @@ lost_logs_find (struct options *o)
     add_imported (o);
 }
 
-/* 1: it is labelled now; 0: it has other content, which stays; -1 with errno.
+/* 1: it has the label of an empty log now; 0: it has other content, which
+ * stays; -1 with errno.
  */
 static int
 label_if_blank (const struct listed_leaf *leaf, uint64_t pool)
 {
-  AUTO_FREE unsigned char *bytes = allocate (LABEL_BYTES, 1);
+  AUTO_FREE unsigned char *old = allocate (LABEL_BYTES, 1);
+  AUTO_FREE unsigned char *label = allocate (LABEL_BYTES, 1);
   AUTO_CLOSE int fd = open (leaf->path, O_RDWR | O_CLOEXEC | O_DSYNC);
 
-  if (fd == -1 || pread (fd, bytes, LABEL_BYTES, LABEL_SKIP) != LABEL_BYTES)
+  if (fd == -1 || pread (fd, old, LABEL_BYTES, LABEL_SKIP) != LABEL_BYTES ||
+      !label_make (label, pool, leaf->guid))
     return -1;
-  if (bytes[0] || memcmp (bytes, bytes + 1, LABEL_BYTES - 1) != 0)
+  if (memcmp (old, label, LABEL_BYTES) == 0)
+    return 1;
+  if (old[0] || memcmp (old, old + 1, LABEL_BYTES - 1) != 0)
     return 0;
-  if (!label_make (bytes, pool, leaf->guid) ||
-      pwrite (fd, bytes, LABEL_BYTES, LABEL_SKIP) != LABEL_BYTES)
-    return -1;
-  return 1;
+  return pwrite (fd, label, LABEL_BYTES, LABEL_SKIP) == LABEL_BYTES ? 1 : -1;
 }
 
 struct outcome
@@ -132,8 +142,7 @@ lost_logs_label (const struct labelled *pool, const struct listing *vdevs)
 
   for (const struct listed_leaf *leaf = vdevs->leaves;
        leaf < vdevs->leaves + vdevs->n; leaf++) {
-    if (!is_closed_log (leaf) || !leaf->on_volume ||
-        !is (leaf->pool, pool->name))
+    if (!is_log_on_volume (leaf) || !is (leaf->pool, pool->name))
       continue;
     switch (label_if_blank (leaf, pool->guid)) {
     case 1:

@@ -7,7 +7,7 @@
 
 #include "machine/types.h"
 
-/* A blank volume names no pool.  Give OPTIONS the pools that miss a log on it,
+/* A blank volume names no pool.  Give OPTIONS the pools that have a log on it,
  * unless it names some, and the device at which they expect that log.
  */
 void lost_logs_find (struct options *options);
