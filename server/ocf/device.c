@@ -6,6 +6,7 @@
 #include "attach/lock.h"
 #include "lib/cleanup.h"
 #include "lib/clock.h"
+#include "lib/run.h"
 #include "machine/disks/leftover.h"
 
 #include "lib/exit.h"
@@ -140,17 +141,22 @@ start (const char *volume)
 static int
 stop (const char *volume)
 {
-  char said[OCF_LINE] = "the device is still there";
+  char cause[OCF_LINE] = "", said[OCF_LINE];
   AUTO (resource_close) struct resource r = {};
 
   resource_open (&r, volume);
   while (device_find (volume) != DEVICE_NONE) {
-    if (ocf_run ((const char *[]){"twinlog", "detach", volume, NULL}, 0,
-                 said) == TL_DONE)
+    int status =
+        ocf_run ((const char *[]){"twinlog", "detach", volume, NULL}, 0, said);
+
+    if (status == TL_DONE)
       continue;
+    /* The time may end while the last try waits for the device's user. */
+    if (status != RUN_HUNG || !cause[0])
+      snprintf (cause, sizeof cause, "%s", said);
     resource_unblock (&r); /* its user may wait for the peer */
     if (!ocf_retry ())
-      return ocf_exit (OCF_ERR_GENERIC, "%s", said);
+      return ocf_exit (OCF_ERR_GENERIC, "%s", cause);
   }
   return OCF_SUCCESS;
 }

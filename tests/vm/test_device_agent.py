@@ -5,7 +5,7 @@ and no ZFS.
 from pathlib import Path
 
 from lib import pair
-from lib.pair import equal
+from lib.pair import contains, equal
 from lib.vm import storage
 from lib.vm.attached import agent, kill_node, write_block
 from lib.vm.machines import Lab
@@ -38,6 +38,7 @@ def test_actions():
     def act(line, expect=0):
         result = machine.run(line, may_fail=True)
         equal(result.status, expect, f'{line}: {result.output}')
+        return result.output.decode()
 
     for driver, device in (('nbd', 'nbd0'), ('auto', 'ublkb0')):
         monitor, stop = command('monitor', driver), command('stop', driver)
@@ -51,7 +52,8 @@ def test_actions():
         act(monitor)
         machine.run(f'kill -0 {agent(machine)}')
         write_block(machine)
-        act(f'{command("stop", driver, 3)} <{NAME}', FAILED)  # it is in use
+        contains(act(f'{command("stop", driver, 12)} <{NAME} 2>&1', FAILED),
+                 ['has it open'], 'a stop of a device in use')
         write_block(machine)
 
         # The node comes back without its data, and with another volume.
