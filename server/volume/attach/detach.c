@@ -164,6 +164,12 @@ detach_plain (const struct attach_options *options, int index)
 
   if (!options->disconnect && device_stays_in_use (index, text, sizeof text))
     return refuse_in_use (options->control, options->volume, index, text);
+  /* Another volume may have taken the number during that wait. */
+  if (plain_device (options) != index)
+    return command_complain (TL_FAILED,
+                             "the node no longer names /dev/%s as its client; "
+                             "run this again",
+                             device_word (index).text);
   status = attach_disconnect (index, text, sizeof text);
   if (status != TL_DONE)
     return command_complain (status, "%s", text);
