@@ -16,6 +16,7 @@ struct signs {
   bool announced, announced_first; /* by its watcher */
   bool ousted, ousted_first;       /* it has a pool without the role */
   bool silent;                     /* so it may reset unannounced */
+  bool unseen; /* the node that would show these signs is down */
 };
 
 /* A machine's nodes die one by one, so a report outlasts its connection. */
@@ -33,6 +34,7 @@ add_signs (const struct tl_node_facts *node, struct signs *signs)
       node->role == TL_PRIMARY || (node->connected && !peer_serves (node));
 
   signs->stranded |= node->stranded;
+  signs->unseen |= node->presence != TL_NODE_ANSWERS;
   if (!rival->has_pool || !counts (rival->current, rival->age))
     return;
   signs->has_pool = true;
@@ -106,7 +108,7 @@ static bool
 must_ask (const struct tl_takeover *t, struct signs signs)
 {
   return t->peer.current && t->peer.age < ANSWERS &&
-         (!peer_serves (&t->node) || signs.has_pool);
+         (!peer_serves (&t->node) || signs.has_pool || signs.unseen);
 }
 
 /* The peer cannot see that a Primary is fenced, and may see nothing of a volume
@@ -122,8 +124,8 @@ without_choice (const struct tl_takeover *t, struct signs signs,
            : signs.announced || peers_reset (t) != 0 || peer_may_be_ousted (t);
 
   /* The peer may be resetting for its other pool, and sees no sign of this. */
-  if (!asks && signs.has_pool && t->node.role == TL_PRIMARY &&
-      t->node.connected)
+  if (!asks && t->node.connected &&
+      (signs.unseen || (signs.has_pool && t->node.role == TL_PRIMARY)))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
   if (yields || signs.ousted_first ||
       (signs.ousted && (t->node.role == TL_PRIMARY || !t->node.connected)))
@@ -185,6 +187,7 @@ takeover_reset (const struct tl_takeover *t, enum tl_reason why)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
   for (unsigned i = 0; i < t->n_others; i++)
     add_signs (&t->others[i], &signs);
+  signs.unseen &= t->peer.takes_over; /* or no confirmation could ever come */
   return forced || peer_serves (&t->node) ? without_choice (t, signs, why)
                                           : by_choice (t, signs, why);
 }

@@ -214,6 +214,25 @@ START_TEST (fenced_machine_needs_no_verdict)
 }
 END_TEST
 
+START_TEST (node_of_another_volume_is_down)
+{
+  begin_with_rival (TL_GOAL_WATCH);
+  t.node = secondary_of_two ();
+  t.memory.reset = 0;
+  pools[0].leaves[0].read = true;
+  pools[0].leaves[0].keys.holder = TL_HOLDER_PEER;
+  t.peer.takes_over = true;
+  other.rival.has_pool = false;
+  because (RESET, FENCED);
+  other = (struct tl_node_facts){.presence = TL_NODE_ABSENT};
+  because (ANNOUNCE_RESET, FENCED);
+  t.memory.reset = t.peer.report.seen;
+  because (RESET, FENCED);
+  t.peer.age = 5 * SECOND;
+  because (WAIT, PEER_MAY_RESET);
+}
+END_TEST
+
 START_TEST (pool_of_one_volume_on_both)
 {
   begin_with_rival (TL_GOAL_WATCH);
@@ -258,4 +277,5 @@ END_TEST
 UNIT_MAIN ("takeover_hang", work_is_progress, pause_is_no_hang, needs_evidence,
            nfs_gets_forty_seconds, sentinel_needs_a_successor,
            reset_is_announced, peer_has_booted_unnoticed, choice_gives_way,
-           fenced_machine_needs_no_verdict, pool_of_one_volume_on_both)
+           fenced_machine_needs_no_verdict, node_of_another_volume_is_down,
+           pool_of_one_volume_on_both)
