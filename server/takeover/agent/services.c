@@ -27,12 +27,13 @@ services_are_stopped (void)
 /* systemd ignores the stop of a target that has not started, unless the unit
  * that writes RECORD_STOPPED runs.  That unit does not start while a stop of
  * the agent's own is under way.  RECORD_STARTED comes first, since the watcher
- * may begin such a stop meanwhile, and remove it.
+ * may begin such a stop meanwhile, and remove it.  One that began earlier has
+ * ended once the unit starts, but may have left its record since the removal.
  */
 void
 services_expect_stop (const struct agent *a)
 {
-  bool first = !machine_has_record (RECORD_STARTED, 0);
+  bool first = !machine_has_record (RECORD_STARTED, 0), expected;
 
   if (a->options.dry_run || !machine_has_services () || services_are_stopped ())
     return;
@@ -41,8 +42,9 @@ services_expect_stop (const struct agent *a)
     services_note (a, RECORD_STOPPED, false);
     services_note (a, RECORD_STARTED, true);
   }
-  if (!machine_set_services (SERVICES_EXPECT_STOP) && first)
-    services_note (a, RECORD_STARTED, false);
+  expected = machine_set_services (SERVICES_EXPECT_STOP);
+  if (first)
+    services_note (a, expected ? RECORD_STOPPED : RECORD_STARTED, false);
 }
 
 /* ---- The record of the served pools ---- */
