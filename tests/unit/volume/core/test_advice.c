@@ -307,6 +307,24 @@ START_TEST (create_waits_for_the_spool)
 }
 END_TEST
 
+/* Neither node may send the operator to the other. */
+START_TEST (both_read_without_a_record)
+{
+  spooling_pair (TL_POLICY_ERROR, 0);
+  ck_assert (writes (0, 'x'));
+  crash_both ();
+  c.nodes[0].has_record = c.nodes[1].has_record = false;
+  c.hold_reads = 3;
+  start_both ();
+  cluster_pass (&c, DEADLINE / 2);
+  for (unsigned i = 0; i < 2; i++) {
+    assert_says (advice (i), "being read back");
+    ck_assert_int_eq (s.advice, TL_ADVICE_WAIT);
+  }
+  cluster_free (&c);
+}
+END_TEST
+
 /* Each node created a volume, and has it in its spool only. */
 START_TEST (two_volumes_in_spools)
 {
@@ -357,5 +375,6 @@ UNIT_MAIN ("advice", peer_is_primary, only_the_arbiter_knows, the_peer_knows,
            policy_continue, nothing_is_missing, empty_beside_an_older_state,
            two_older_states, same_position, ram_is_newer,
            peer_has_not_lost_its_data, spool_that_was_given_up,
-           spool_that_comes_back, create_waits_for_the_spool,
-           two_volumes_in_spools, frozen_is_not_the_mtu)
+           spool_that_comes_back, both_read_without_a_record,
+           create_waits_for_the_spool, two_volumes_in_spools,
+           frozen_is_not_the_mtu)
