@@ -176,9 +176,7 @@ def refusals_are_foretold(site):
 
 
 def starts_without_recorders(site):
-    """The standby's agent is stopped, so the pool has to stay."""
     a = site.a
-    site.b.run(f'systemctl stop twinlog-pools@{VOLUME}')
     for daemon, state in (('rpc.statd', 'up'), ('nfsdcld', 'degraded')):
         a.run(f'systemctl stop {TARGET} && mount --bind /bin/false'
               f' /usr/sbin/{daemon} && systemctl start {TARGET}')
@@ -192,7 +190,6 @@ def starts_without_recorders(site):
     takeover.await_service(a)
     for version in ('3', '4.2'):
         in_new_mount(site, 'flock served true', f'vers={version}')
-    site.b.run(f'systemctl start twinlog-pools@{VOLUME}')
 
 
 def blacklist_is_foretold(standby):
@@ -249,8 +246,11 @@ def names_keep_their_rights(service):
 def test_degraded():
     site = takeover.install(Site())
     takeover.set_up(site)
+    # By rule T13, 30 seconds of outages in all move the pool to a ready peer.
+    site.b.run(f'systemctl stop twinlog-pools@{VOLUME}')
     refusals_are_foretold(site)
     starts_without_recorders(site)
+    site.b.run(f'systemctl start twinlog-pools@{VOLUME}')
     blacklist_is_foretold(site.b)
     bad_export_is_foretold(site)
     service = takeover.Service(site, pause=5)

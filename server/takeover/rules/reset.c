@@ -16,7 +16,7 @@ struct signs {
   bool announced, announced_first; /* by its watcher */
   bool ousted, ousted_first;       /* it has a pool without the role */
   bool silent;                     /* so it may reset unannounced */
-  bool unseen; /* the node that would show these signs is down */
+  bool unseen; /* a node that would show these signs has no link */
 };
 
 /* A machine's nodes die one by one, so a report outlasts its connection. */
@@ -34,7 +34,7 @@ add_signs (const struct tl_node_facts *node, struct signs *signs)
       node->role == TL_PRIMARY || (node->connected && !peer_serves (node));
 
   signs->stranded |= node->stranded;
-  signs->unseen |= node->presence != TL_NODE_ANSWERS;
+  signs->unseen |= !node->connected && !rival->has_pool;
   if (!rival->has_pool || !counts (rival->current, rival->age))
     return;
   signs->has_pool = true;
@@ -187,7 +187,8 @@ takeover_reset (const struct tl_takeover *t, enum tl_reason why)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
   for (unsigned i = 0; i < t->n_others; i++)
     add_signs (&t->others[i], &signs);
-  signs.unseen &= t->peer.takes_over; /* or no confirmation could ever come */
+  /* Otherwise no confirmation could ever come. */
+  signs.unseen &= t->peer.takes_over && t->task.goal == TL_GOAL_WATCH;
   return forced || peer_serves (&t->node) ? without_choice (t, signs, why)
                                           : by_choice (t, signs, why);
 }

@@ -93,7 +93,9 @@ disks_lost (const struct tl_takeover *t)
     return peer_serves (&t->node)
                ? stay_up (t, TL_BECAUSE_UNIDENTIFIED)
                : decide (TL_STEP_WAIT, TL_BECAUSE_UNIDENTIFIED);
-  if (!peer_serves (&t->node) && !reset_hands_over (t))
+  if (peer_serves (&t->node))
+    return must_reset (t, TL_BECAUSE_DISKS_LOST);
+  if (!reset_hands_over (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_CANNOT_HELP);
   return takeover_reset (t, TL_BECAUSE_DISKS_LOST);
 }

@@ -230,6 +230,15 @@ START_TEST (node_of_another_volume_is_down)
   because (RESET, FENCED);
   t.peer.age = 5 * SECOND;
   because (WAIT, PEER_MAY_RESET);
+  other = secondary_alone (); /* it has started again, without its copy */
+  other.disk = TL_DISK_EMPTY;
+  because (WAIT, PEER_MAY_RESET);
+
+  pools[0].leaves[0].read = false;
+  pools[0].suspended = true;
+  t.derived.lost_for = TL_LOST_FOR;
+  t.derived.serving = true;
+  because (WITHDRAW, PEER_MAY_RESET);
 }
 END_TEST
 
