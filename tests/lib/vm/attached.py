@@ -86,10 +86,9 @@ def end_load(machine, seconds=120):
 def attach_again_beside_udev(machine, device):
     """udev has DEVICE open at the detach, and again or still at the attach."""
     def look():
-        machine.run('rm -f /tmp/looks; mkfifo /tmp/never || true')
-        machine.spawn('printf blkid >/proc/self/comm;'
-                      f' exec 3<{device} 4<>/tmp/never; : >/tmp/looks;'
-                      ' read -t 2 <&4', '/dev/null')
+        machine.run('rm -f /tmp/looks')
+        machine.spawn(f'exec <{device}; : >/tmp/looks; exec sleep 2',
+                      '/dev/null')
         machine.wait('test -e /tmp/looks')
 
     storage.attach(machine, f'--device {device}')
