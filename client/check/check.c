@@ -341,7 +341,8 @@ check_node (const struct arguments *arguments)
     if (!proof || check_fence_ran (proof))
       takeover = check_takeover (&parameters.config, running);
     starts = report.status == TL_DONE;
-    if (json_is_false (json_object_get (proof, "proven")))
+    if (json_is_false (json_object_get (proof, "proven")) ||
+        check_loses_writes (takeover, NULL))
       report.status = TL_FAILED;
     /* Before the first start, only the file and this machine are in question.
      */

@@ -247,6 +247,20 @@ repeats_finding (const json_t *takeover)
   return status[0] && strstr (text_in (first, "text"), status);
 }
 
+bool
+check_loses_writes (const json_t *takeover, const char *node)
+{
+  const json_t *entry;
+  size_t i;
+
+  json_array_foreach (json_object_get (takeover, "warnings"), i, entry)
+    if (status_says (entry, "reason",
+                     tl_finding_word (TL_FINDING_LOSES_WRITES)) &&
+        (!node || status_says (entry, "node", node)))
+      return true;
+  return false;
+}
+
 void
 check_takeover_findings (const json_t *takeover, bool quiet)
 {
@@ -264,7 +278,9 @@ check_takeover_findings (const json_t *takeover, bool quiet)
   if (!takeover || status_says (takeover, "verdict", "off"))
     return;
   if (status_says (takeover, "verdict", "ready"))
-    answer = "A crash now would be taken over";
+    answer = check_loses_writes (takeover, NULL)
+                 ? "A crash now would be taken over, but would LOSE WRITES"
+                 : "A crash now would be taken over";
   else if (status_says (takeover, "verdict", "unknown"))
     answer = "It is not known whether a crash now would be taken over";
   else if (tl_finding_is (tl_finding_of_word (text_in (takeover, "reason")),

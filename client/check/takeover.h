@@ -18,4 +18,7 @@ void check_takeover_findings (const json_t *takeover, bool quiet);
 /* The same as comments, after the state of the services. */
 void check_takeover_show (const json_t *takeover);
 
+/* Has NODE, or with NULL any machine, a loss that twinlog setup would close? */
+bool check_loses_writes (const json_t *takeover, const char *node);
+
 #endif

@@ -17,6 +17,7 @@
 
 #define TIMEOUT 600000 /* milliseconds */
 #define CONNECT 15000  /* milliseconds, for a peer whose node runs */
+#define CLOSES (1U << TL_SETUP_OPTIONS | 1U << TL_SETUP_SETTINGS)
 #define ADOPTS (1U << TL_SETUP_ADD | 1U << TL_SETUP_UNITS)
 
 /* ---- The command line ---- */
@@ -136,7 +137,9 @@ show_changes (const struct setup_job *job, unsigned changes)
   printf ("Changes on %s:%s\n", job->parameters.config.node,
           changes ? "" : " none.");
   for (enum tl_setup_step step = 0; step <= TL_SETUP_HANDOVER; step++)
-    if (changes & 1U << step) {
+    if (changes & CLOSES & 1U << step)
+      setup_show_closings (job, step);
+    else if (changes & 1U << step) {
       if (step == TL_SETUP_ADD)
         setup_create_nfs_dataset (job, true);
       setup_show_step (job, "  ", step);
@@ -144,7 +147,8 @@ show_changes (const struct setup_job *job, unsigned changes)
   if (changes & ADOPTS)
     printf ("twinlog then imports and exports %s; do not do so by hand.\n",
             job->pool);
-  if (!(changes & (1U << TL_SETUP_ADD | 1U << TL_SETUP_HANDOVER)))
+  if (!(changes & (1U << TL_SETUP_ADD | 1U << TL_SETUP_HANDOVER)) &&
+      !setup_restarts_nfs (job))
     return;
   if (job->facts.imported != TL_YES) {
     if (job->parameters.config.serve_nfs)
@@ -205,7 +209,7 @@ change (struct setup_job *job, unsigned agreed)
       await_node (job, step);
     else if (agreed & 1U << step) {
       agreed &= ~(1U << step);
-      setup_take_step (job, step);
+      (CLOSES & 1U << step ? setup_close_losses : setup_take_step) (job, step);
     } else
       GIVE_UP (TL_FAILED,
                "a step has been undone meanwhile; see twinlog check %s, and "
@@ -244,8 +248,9 @@ command_setup (const struct arguments *arguments)
         SHELL_WORD (job.pool));
   setup_next (&job);
   setup_require_start (&job);
+  setup_find_losses (&job);
   changes = tl_setup_changes (&job.facts);
-  setup_name_hazards (&job, changes);
+  setup_name_hazards (&job, changes & ~CLOSES);
   show_changes (&job, changes);
   if (changes & ADOPTS)
     setup_name_risks (&job);

@@ -3,7 +3,6 @@
  */
 #include "setup/setup.h"
 #include "lib/clock.h"
-#include "machine/inspect/acks.h"
 #include "machine/inspect/inspect.h"
 
 #include <stdcountof.h>
@@ -197,7 +196,6 @@ setup_name_hazards (struct setup_job *job, unsigned changes)
                               .serves = imported};
   const json_t *offer;
 
-  acks_print (m.config, imported ? job->pool : NULL);
   inspect (&r, job->pool);
   FOR_REQUIRED (r.list, "offer", offer)
     job->exports = true;

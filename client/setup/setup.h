@@ -68,7 +68,8 @@ struct setup_job {
   bool exports; /* the pool is imported, and has NFS exports */
   char other_log[DISK_PATH_SIZE];
   char arbiter_problem[SETUP_LINE];
-  int lock; /* a step that outlives this process keeps it */
+  json_t *closings; /* the changes of acks_find, as they were listed */
+  int lock;         /* a step that outlives this process keeps it */
 };
 
 /* ---- lines.c ---- */
@@ -239,6 +240,19 @@ void setup_require_start (struct setup_job *job);
  * sets HOSTS and EXPORTS.
  */
 void setup_name_hazards (struct setup_job *job, unsigned changes);
+
+/* ---- losses.c: STEP is TL_SETUP_OPTIONS or TL_SETUP_SETTINGS ---- */
+
+/* Set CLOSINGS and their facts, and print the losses that would remain. */
+void setup_find_losses (struct setup_job *job);
+void setup_show_closings (const struct setup_job *job, enum tl_setup_step step);
+void setup_close_losses (struct setup_job *job, enum tl_setup_step step);
+bool setup_restarts_nfs (const struct setup_job *job);
+
+/* For --undo.  NOTE is a local property of DATASET, and may be setup's. */
+void setup_undo_property (const struct setup_job *job, const char *note,
+                          const char *dataset, const char *value);
+void setup_undo_options (const struct setup_job *job);
 
 /* ---- risks.c: after setup_name_hazards ---- */
 

@@ -189,6 +189,7 @@ delete_property (const struct setup_job *job, const char *name,
   bool offline = fnmatch (OFFLINE_NOTE "*", name, 0) == 0;
   bool mount = strcmp (name, MOUNT_NOTE) == 0;
 
+  setup_undo_property (job, name, dataset, value);
   if (offline)
     restore_logs (job, value);
   if (mount) {
@@ -238,7 +239,7 @@ tidy (const struct setup_job *job)
     setup_delete (
         state, "/{cld/main.sqlite*,statd/state*,statd/{sm,sm.bak,recent}/*}");
     setup_delete (state, "/{connections," NFS_NAME "," NFS_TIMES
-                         "," NFS_ADDRESSES "}{,.new}");
+                         "," SERVE_NO_V42 "," NFS_ADDRESSES "}{,.new}");
     setup_delete (state, "{/cld,/statd/{sm,sm.bak,recent},/statd,}");
     setup_destroy_nfs_dataset (job);
   }
@@ -278,8 +279,10 @@ forget (const struct setup_job *job)
   setup_delete (job->file, "{.setup,}");
   if (volume_each_file (host_path (TL_CONFIG_DIRECTORY), "", ".conf",
                         count_volume, &others) &&
-      others == 0)
+      others == 0) {
+    setup_undo_options (job);
     setup_delete (host_path (TL_NODE_FILE), "{.setup,}");
+  }
   setup_delete (host_path (SERVE_PENDING, volume), "{.setup,}");
   setup_delete (host_path (SETUP_UNDO, volume), "{.setup,}");
 }

@@ -68,7 +68,7 @@ setup_conclude (const struct setup_job *job)
 {
   int64_t now = clock_milliseconds (), end = now + job->timeout;
   int64_t settled = now + SETTLE, quiet = settled;
-  bool waits = is_peers_turn (job), ready;
+  bool waits = is_peers_turn (job), ready, loses;
   json_t *verdict;
 
   setup_require_pin (job);
@@ -114,8 +114,10 @@ setup_conclude (const struct setup_job *job)
             "then on the other.\n",
             job->volume);
   check_takeover_findings (verdict, false);
+  /* The peer's losses are for its own setup. */
+  loses = check_loses_writes (verdict, job->parameters.config.node);
   json_decref (verdict);
   if (ready)
-    return TL_DONE;
+    return loses ? TL_FAILED : TL_DONE;
   return waits ? TL_TIMED_OUT : TL_FAILED;
 }

@@ -1,37 +1,32 @@
-"""twinlog check and twinlog setup name each setting that acknowledges a write
-before it is in the log, and still allow a move.
+"""twinlog setup changes the defaults that acknowledge a write before it is in
+the log, and twinlog check fails until then.  Other such settings are named.
 """
 
 import json
 import os
+import sys
 
 from lib import agents, file_disks, fresh, pair
 from lib.pair import check, contains, equal
 from lib.verdicts import prepared, run_check
 
-ZFS = '''#!/bin/sh
-case $* in *name,property,value,source*) exec cat "$TWINLOG_SYSROOT/get" ;; esac
+ZFS = f'''#!/bin/sh
+case $* in *name,property,value,source* | *'-s local'* | *twinlog:setup* | \\
+  'inherit sync '* | 'inherit xattr '*)
+  exec {file_disks.STAND_INS}/property_zfs "$@" ;; esac
 '''
+PARAMETERS = 'sys/module/zfs/parameters'
+FALLOCATE = 'zfs_fallocate_reserve_percent'
+NFSD = 'proc/fs/nfsd'
 LOST = 'acknowledged writes can be lost: '
 LIO = 'sys/kernel/config/target/core'
 NVMET = 'sys/kernel/config/nvmet/subsystems/nqn/namespaces'
-DEFAULTS = {'sync': 'standard', 'sharenfs': 'off', 'sharesmb': 'off',
-            'acltype': 'off', 'xattr': 'on', 'readonly': 'off'}
 
 
 def has_datasets(machine, datasets):
     """DATASETS has the local properties of each.  `zd` makes it that zvol."""
-    datasets, rows, mounts = {'tank': {}, **datasets}, [], []
+    datasets, mounts = {'tank': {}, **datasets}, []
     for name, local in datasets.items():
-        rows.append((name, 'type', 'volume' if 'zd' in local else 'filesystem',
-                     '-'))
-        for key, default in DEFAULTS.items():
-            origin = name
-            while origin and key not in datasets[origin]:
-                origin = origin.rpartition('/')[0]
-            rows.append((name, key, datasets[origin][key], 'local'
-                         if origin == name else f'inherited from {origin}')
-                        if origin else (name, key, default, 'default'))
         if 'zd' in local:
             link = machine.root / 'dev/zvol' / name.replace(' ', '+')
             link.parent.mkdir(parents=True, exist_ok=True)
@@ -40,7 +35,7 @@ def has_datasets(machine, datasets):
         else:
             mounts.append('{0} /{0} zfs rw 0 0\n'.format(
                 name.replace(' ', r'\040')))
-    machine.write('get', ''.join('\t'.join(row) + '\n' for row in rows))
+    machine.write('properties', json.dumps(datasets))
     machine.write('proc/self/mounts', ''.join(mounts))
     machine.write('bin/zfs', ZFS + agents.ZFS)
 
@@ -61,6 +56,27 @@ def names(machine, *beginnings):
     equal(len(lines), len(beginnings), f'the number of {lines}')
     for line, beginning in zip(lines, beginnings):
         check(line.startswith(f'on a, {beginning}'), f'{beginning}: {lines}')
+
+
+def proposed(site, *more):
+    """The changes that close a loss, and the warnings."""
+    lines = site.a.setup(*site.words, *more, '--dry-run').splitlines()
+    return ([change.strip() for change, reason in zip(lines, lines[1:])
+             if 'or a crash loses writes' in reason],
+            [line.partition(LOST)[2] for line in lines if LOST in line])
+
+
+def proposes(site, changes, *warnings, more=()):
+    found, lines = proposed(site, *more)
+    equal([one.removeprefix('zfs set ').partition(',')[0] for one in found],
+          changes, 'the changes')
+    equal(len(lines), len(warnings), f'the number of {lines}')
+    for line, words in zip(lines, warnings):
+        contains(line, [words], 'a warning')
+
+
+def always(*names):
+    return [f'sync=always tank/{name}' for name in names]
 
 
 def test_properties():
@@ -94,6 +110,7 @@ def test_properties():
 
 def test_shares():
     a, b = prepared().start().nodes
+    a.write('sys/module/zfs/version', '2.1.11-1\n')
     has_datasets(a, {
         'tank/n': {'sharenfs': 'rw=@192.0.2.0/24,async ro=async.example'},
         'tank/n/child': {}, 'tank/host': {'sharenfs': 'rw=async'},
@@ -101,7 +118,7 @@ def test_shares():
         'tank/a b': {}, 'tank/c': {}, 'tank/c/d': {}})
     for machine in (a, b):
         machine.write('etc/exports', '"/tank/a b" -async one(rw)\n'
-                      '/tank/c one(rw,async,sync) two(ro,async)\n'
+                      '/tank/safe one(rw,async,sync)\n/tank/c two(ro,async)\n'
                       '/tank/safe/sub *(rw,async)\n/srv *(rw,async)\n')
         machine.write('etc/exports.d/x.exports', '/ *(rw,crossmnt,async)\n')
     a.write('etc/exports.d/zfs.exports', '/tank/n *(rw,async)\n')
@@ -113,10 +130,11 @@ def test_shares():
           '/etc/exports.d/x.exports exports / with async',
           'exportfs has exported /tank/c/d to three with async')
 
-    for machine in (a, b):
-        machine.write('etc/exports', '')
-        machine.write('etc/exports.d/x.exports', '')
-    a.write('var/lib/nfs/etab', '')
+
+def test_samba():
+    site = fresh.Site()
+    a = site.a
+    a.write('sys/module/zfs/version', '2.1.11-1\n')
     has_datasets(a, {
         'tank/home': {}, 'tank/home/ann': {}, 'tank/iso': {}, 'tank/user': {},
         'tank/safe': {'sync': 'always'}, 'tank/safe/x': {'sync': 'standard'},
@@ -129,16 +147,18 @@ printf '[iso]\\n\\tpath = /tank/iso\\n\\tread only = Yes\\n'
 printf '[safe]\\n\\tpath = /tank/safe\\n'
 ''')
     a.write('var/lib/samba/usershares/u', '#VERSION 2\npath=/tank/user/dir\n')
-    names(b, *(f'Samba exports tank/{name} with a write cache; run zfs set'
-               f' sync=always tank/{name}'
-               for name in ('home', 'safe/x', 'user', 'smb')))
+    proposes(site, always('home', 'user', 'smb'), 'Samba exports tank/safe/x'
+             ' with a write cache; run zfs set sync=always tank/safe/x')
     a.write('bin/testparm', '#!/bin/sh\nexit 1\n')
-    names(b, "Samba's shares are unknown, because testparm fails",
-          'Samba exports tank/user', 'Samba exports tank/smb')
+    a.write('sys/module/zfs/version', '2.3.2-2\n')
+    proposes(site, ['xattr=dir tank/user', 'xattr=dir tank/smb',
+                    *always('user', 'smb')],
+             "Samba's shares are unknown, because testparm fails")
 
 
 def test_targets():
-    a, _ = prepared().start().nodes
+    site = fresh.Site()
+    a = site.a
     has_datasets(a, {'tank/files': {}, 'tank/a b': {'zd': 0},
                      'tank/plain': {'zd': 16},
                      'tank/always': {'zd': 32, 'sync': 'always'}})
@@ -159,11 +179,10 @@ def test_targets():
         for name, value in zip(('enable', 'device_path', 'buffered_io'),
                                values):
             a.write(f'{NVMET}/{n}/{name}', f'{value}\n')
-    names(a, 'LIO exports tank/a b with a write cache; run zfs set sync=always'
-          " 'tank/a b'", 'LIO exports tank/always through the page cache',
-          'LIO exports tank/files with', 'LIO exports tank/plain with',
-          'nvmet exports tank/plain with',
-          'nvmet exports tank/always through the page cache')
+    proposes(site, [*always('files'), "sync=always 'tank/a b'",
+                    *always('plain')],
+             'LIO exports tank/always through the page cache',
+             'nvmet exports tank/always through the page cache')
 
     os.rename(a.root / 'sys/kernel/config', a.root / 'unloaded')
     a.write('etc/tgt/targets.conf', 'include /etc/tgt/conf.d/*.conf\n')
@@ -188,35 +207,77 @@ def test_targets():
         for path, flags in (('None', ''), ('/dev/zvol/tank/a+b', ''),
                             ('/dev/zd16', 'sync'), ('/dev/zd32', 'direct'),
                             ('/tank/files/x', ''))))
-    names(a, 'tgt exports tank/always through the page cache; give its'
-          ' backing-store write-cache off', 'tgt exports tank/plain with',
-          'tgt exports tank/files with')
-    a.write('sys/module/zfs/parameters/zvol_use_blk_mq', '1\n')
-    contains('\n'.join(named(a)), ['tgt exports tank/a b with'], 'with blk-mq')
+    proposes(site, always('files', 'plain'), 'tgt exports tank/always through'
+             ' the page cache; give its backing-store write-cache off')
+    a.write(f'{PARAMETERS}/zvol_use_blk_mq', '1\n')
+    check("zfs set sync=always 'tank/a b'" in proposed(site)[0], 'with blk-mq')
 
 
-def test_acls():
-    a, _ = prepared().start().nodes
-    posix = {'acltype': 'posix'}
-    has_datasets(a, {'tank/home': posix, 'tank/home/heir': {},
-                     'tank/home/own': {'xattr': 'sa'},
-                     'tank/always': posix | {'sync': 'always'},
-                     'tank/replica': posix | {'readonly': 'on'},
-                     'tank/smb': {'xattr': 'sa', 'sharesmb': 'on',
-                                  'sync': 'always'}})
-
-    def advises(remedy, *datasets):
-        equal([line.partition('; run zfs set ')[2] for line in named(a)],
-              [f'{remedy} tank/{name}' for name in datasets], 'the remedies')
+def test_attributes():
+    site = fresh.Site()
+    a = site.a
     a.write('sys/module/zfs/version', '2.1.11-1\n')
-    advises('xattr=dir sync=always', 'home', 'home/own', 'smb')
-    a.write('sys/module/zfs/version', '2.3.2-2\n')
-    advises('xattr=dir sync=always', 'home', 'home/own', 'always', 'smb')
-    a.write('bin/zpool', '#!/bin/sh\ncase $* in *zilsaxattr*) exec echo enabled'
-            f' ;; esac\nexec {file_disks.STAND_INS}/zpool "$@"\n')
-    advises('')
-    a.write('sys/module/zfs/version', '2.2.7-1\n')
-    advises('xattr=sa', 'home')
+    has_datasets(a, {
+        'tank/data': {}, 'tank/data/heir': {}, 'tank/local': {}, 'tank/iso': {},
+        'tank/own': {'xattr': 'sa', 'sync': 'standard'},
+        'tank/replica': {'readonly': 'on'}, 'tank/none': {'xattr': 'off'},
+        'tank/home': {}, **{f'tank/home/{n}': {} for n in range(2000)}})
+    a.write('etc/exports', '/tank/iso *(ro)\n' + ''.join(
+        f'/tank/{name} *(rw,crossmnt)\n' for name in (
+            'data', 'own', 'replica', 'none',
+            *(f'home/{n}' for n in range(2000)))))
+    stays = 'run zfs set xattr=dir tank/own', 'run zfs set sync=always tank/own'
+    proposes(site, always('data', 'home'), *stays)
+    a.write('sys/module/zfs/version', '2.4.5-1\n')
+    proposes(site, ['xattr=dir tank/data', 'xattr=dir tank/home',
+                    *always('data', 'home')], *stays)
+    a.write(f'{NFSD}/threads', '8\n')
+    a.write(f'{NFSD}/versions', '+3 +4 +4.1 -4.2\n')
+    proposes(site, [])
+
+
+def test_umask():
+    """NFSv4.2 goes only if the server knows that no client has mounted it."""
+    site = fresh.Site()
+    a = site.a
+    a.write('sys/module/zfs/version', '2.1.11-1\n')
+    has_datasets(a, {'tank/home': {'acltype': 'posix'}, 'tank/data': {},
+                     'tank/local': {'acltype': 'posix'}})
+    a.write('etc/exports', '/tank/home *(rw)\n/tank/data *(rw)\n')
+    for name in ('rpc.nfsd', 'rpc.mountd', 'exportfs', 'nfsdcld', 'rpc.statd',
+                 'sm-notify', 'rpcbind', 'nfsconf', 'rpc.idmapd'):
+        a.write(f'bin/{name}', '#!/bin/sh\n')
+    nfs = '--nfs', '--address', site.pair.hosts[0].rsplit('.', 1)[0] + '.99/24'
+    idle = {f'{NFSD}/threads': '8\n', f'{NFSD}/v4_end_grace': 'Y\n',
+            f'{NFSD}/versions': '+3 +4 +4.1 +4.2\n', 'bin/nfsconf': '#!/bin/sh',
+            f'{NFSD}/clients/1/info': 'name: "c"\nminor version: 1\n'}
+    modes = 'with acltype=posix (tank/home), a mode'
+    for other in ({}, {f'{NFSD}/threads': '0\n'},
+                  {f'{NFSD}/v4_end_grace': 'N\n'},
+                  {f'{NFSD}/clients/1/info': 'name: "c"\nminor version: 2\n'},
+                  {'bin/nfsconf': "#!/bin/sh\nprintf '[nfsd]\\nvers4.2 = y'"}):
+        for name, text in (idle | other).items():
+            a.write(name, text)
+        if other:
+            proposes(site, always('home', 'data'), 'can lose their umask',
+                     modes, more=nfs)
+        else:
+            proposes(site, ['turn NFSv4.2 off', *always('home')], modes,
+                     more=nfs)
+
+
+def test_module():
+    site = fresh.Site()
+    a = site.a
+    a.write(f'{PARAMETERS}/{FALLOCATE}', '110\n')
+    a.write('etc/modprobe.d/zfs.conf', f'# options zfs {FALLOCATE}=110\n')
+    for version, loses in (('2.3.9', False), ('2.3.10', False), ('2.4.4', False),
+                           ('2.4.3', True), ('2.3.8', True), ('2.2.12', True)):
+        a.write('sys/module/zfs/version', f'{version}-1\n')
+        proposes(site, [f'set {FALLOCATE}=0'] * loses)
+    a.write('etc/modprobe.d/zfs.conf', f'options zfs {FALLOCATE}=110\n')
+    a.write(f'{PARAMETERS}/zfs_deadman_failmode', 'continue\n')
+    proposes(site, [], 'with zfs_deadman_failmode=continue', 'log fallocate')
 
 
 def test_servers_of_volumes():
@@ -246,19 +307,68 @@ def test_servers_of_volumes():
 
 def test_without_takeover():
     a, _ = prepared(takeover='off').start().nodes
-    has_datasets(a, {'tank/fast': {'sync': 'disabled'}})
-    contains(run_check(a).stdout, [f'# warning: {LOST}tank/fast has'], 'check')
+    has_datasets(a, {'tank/fast': {'sync': 'disabled'},
+                     'tank/smb': {'sharesmb': 'on', 'xattr': 'dir'}})
+    contains(run_check(a).stdout, [f'# warning: {LOST}tank/fast has',
+                                   'run zfs set sync=always tank/smb'], 'check')
 
 
-def test_setup():
+def test_life():
+    """Setup, a later loss, setup again, and --undo."""
     site = fresh.Site()
-    has_datasets(site.a, {'tank/fast': {'sync': 'disabled'}})
-    said = site.a.setup(*site.words, answer='n\n', expect=pair.FAILED)
-    contains(said.partition('[y/N]')[0],
-             ['run zfs set sync=standard tank/fast\n'], 'setup')
+    a, b = site.nodes
+    (a.root / 'etc/hostid').write_bytes((1).to_bytes(4, sys.byteorder))
+    datasets = {'tank': {}, 'tank/smb': {'sharesmb': 'on'},
+                'tank/mine': {'sharesmb': 'on'}, 'tank/disk': {'zd': 0}}
+    has_datasets(a, datasets)
+    for machine in site.nodes:
+        machine.write('sys/module/zfs/version', '2.1.11-1\n')
+        machine.write(f'{PARAMETERS}/{FALLOCATE}', '110\n')
+
+    def local():
+        return json.loads(a.read('properties'))
+
+    def options():
+        return [(one.read(f'{PARAMETERS}/{FALLOCATE}').strip(),
+                 (one.root / 'etc/modprobe.d/twinlog.conf').exists())
+                for one in site.nodes]
+    a.setup(*site.words, answer='n\n', expect=pair.FAILED)
+    equal(local(), datasets, 'the properties after a no')
+    a.setup(*site.words, '--no-wait')
+    b.setup(*a.for_peer(), '--no-wait')
+    a.setup(*site.words)
+    equal(local()['tank/smb']['sync'], 'always', 'sync')
+    equal(options(), [('0', True)] * 2, 'the options')
+    contains(b.read('etc/modprobe.d/twinlog.conf'),
+             [f'\noptions zfs {FALLOCATE}=0\n'], 'the file')
+    equal(run_check(b).returncode, 0, 'the check after setup')
+
+    a.write('dev/zd0', '')
+    a.write(f'{LIO}/iblock_0/a/info', '  iBlock device: zd0  readonly: 0\n')
+    result = run_check(b)
+    equal(result.returncode, pair.FAILED, result.stdout)
+    contains(result.stdout, ['served by a, but a crash would LOSE WRITES',
+                             'LIO exports tank/disk with a write cache',
+                             'taken over, but would LOSE WRITES'], 'the check')
+    equal(json.loads(run_check(b, '--json').stdout)['takeover']['headline']
+          ['action-text'], 'on a, run: twinlog setup tank', 'the action')
+    a.run('move')
+    site.settle(b)
+    b.run('move')
+    site.settle(a)
+    contains(a.setup(*site.short), ['+ zfs set sync=always tank/disk'], 'setup')
+    equal(run_check(b).returncode, 0, 'the check after the second setup')
+
+    now = local()
+    now['tank/mine']['sync'] = datasets['tank/mine']['sync'] = 'disabled'
+    a.write('properties', json.dumps(now))
+    for machine in (b, a):
+        machine.setup(*site.short, '--undo')
+    equal(local(), datasets, 'the properties after --undo')
+    equal(options(), [('110', False)] * 2, 'the options after --undo')
 
 
 if __name__ == '__main__':
-    pair.main(test_properties, test_shares, test_targets, test_acls,
-              test_servers_of_volumes,
-              test_without_takeover, test_setup)
+    pair.main(test_properties, test_shares, test_samba, test_targets,
+              test_attributes, test_umask, test_module, test_servers_of_volumes,
+              test_without_takeover, test_life)

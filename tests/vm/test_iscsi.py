@@ -129,8 +129,9 @@ def test_iscsi():
     check(len(set(wwids)) == 2 and all(
         re.fullmatch('naa.6001405[0-9a-f]{25}', wwid) for wwid in wwids),
         'each disk has a WWID of its own')
-    equal(takeover.warnings(service.active, 'early-ack', 'lun-missing',
-                            'unit-down'), [], 'warnings about the recipe')
+    equal(takeover.warnings(service.active, 'early-ack', 'loses-writes',
+                            'lun-missing', 'unit-down'), [],
+          'warnings about the recipe')
     move(service, initiator)
     for number in range(1, PLUGS + 1):
         plug(service, initiator, number)

@@ -33,9 +33,8 @@ backstore fileio_1 fd_dev_name=/tank/other/f,fd_dev_size=65536,fd_buffered_io=1
 cd {CONFIGFS}/nvmet/subsystems; mkdir one one/namespaces/1; cd one/namespaces/1
 echo /dev/zvol/tank/nvme >device_path; echo 1 >enable'''
 NAMED = ('zil_replay_disable=1', "tank/my vms/one; run zfs set sync=standard '",
-         'run zfs set sharenfs=rw,sync tank/nfs', '/tank/other to 192.0.2.3',
-         'Samba exports tank/data ', 'LIO exports tank/lio disk ',
-         'LIO exports tank/other ', 'nvmet exports tank/nvme ')
+         'run zfs set sharenfs=rw,sync tank/nfs', '/tank/other to 192.0.2.3')
+CLOSED = ('tank/data', 'tank/lio disk', 'tank/nvme', 'tank/other')
 
 
 def recipe(heading, number=0):
@@ -78,7 +77,7 @@ def test_recipes():
     set_up_pool(a)
     equal(a.text('cd /proc/fs/nfsd; cat nfsv4leasetime nfsv4gracetime')
           .split(), ['10', '60'], 'the lease and the grace period')
-    equal(takeover.warnings(a, 'early-ack', 'unit-down'), [],
+    equal(takeover.warnings(a, 'early-ack', 'loses-writes', 'unit-down'), [],
           'warnings about the recipes')
     bystanders.await_expiry(a, takeover.SERVICES['serve-nfs'])
     takeover.await_ready(a)
@@ -100,6 +99,11 @@ def test_recipes():
     print(*named, sep='\n', flush=True)
     contains('\n'.join(named), NAMED, 'the warnings')
     check(len(named) == len(NAMED), 'a safe setting is named')
+    check(takeover.warnings(b, 'loses-writes'), 'the defaults are named')
+    b.run('twinlog setup tank --yes --timeout 1', may_fail=True)  # a is off
+    equal(b.text('zfs get -Hro name -s local twinlog:setup.sync tank')
+          .splitlines(), list(CLOSED), 'the changes of setup')
+    equal(takeover.warnings(b, 'loses-writes'), [], 'losses after setup')
 
 
 def test_later():

@@ -48,6 +48,16 @@ def move(service):
     service.report()
 
 
+def close_losses(service):
+    """The step of twinlog-releases(7) after the upgrade."""
+    check(takeover.warnings(service.active, 'loses-writes'), 'a loss is named')
+    service.begin('the repeated setup')
+    for machine in service.site.nodes:
+        machine.run('twinlog setup tank --yes')
+    service.stays()
+    service.active.run(f'twinlog check {storage.VOLUME} --quiet')
+
+
 def is_pinned(site):
     a, b = (takeover.status(machine) for machine in site.nodes)
     return all(one['transport'] == 'tls' and one['tls']['peer-fingerprint']
@@ -92,7 +102,7 @@ def test_previous():
     move(service)
     restart_node(service)
     equal(old_nodes(site), [], 'the old nodes')
-    site.b.run(f'twinlog check {storage.VOLUME} --quiet')
+    close_losses(service)
     check(is_pinned(site), 'the upgraded pair has pinned its keys')
     replace_standby(service)
     check(is_pinned(site), 'the new key is pinned')
@@ -127,7 +137,7 @@ def test_plugs():
     takeover.await_ready(a)
     move(service)
     restart_node(service)
-    b.run(f'twinlog check {storage.VOLUME}')
+    close_losses(service)
     service.pull_the_plug('a power cut after the upgrade')
     service.restart_standby()  # until then, the log is offline
     check(storage.pool_is_healthy(a), 'the pool is healthy')

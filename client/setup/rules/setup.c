@@ -65,12 +65,14 @@ tl_setup_changes (const struct tl_setup_facts *f)
   const bool due[] = {
       [TL_SETUP_NAME] = !f->named,
       [TL_SETUP_FILE] = !f->file,
+      [TL_SETUP_OPTIONS] = f->options,
       [TL_SETUP_INIT] = creates && f->arbiter == TL_SETUP_ARBITER_BLANK,
       [TL_SETUP_UNITS] = !f->units,
       [TL_SETUP_CREATE] = creates,
       [TL_SETUP_RENEW] =
           needs_log (f) && f->created == TL_YES && f->pending && f->empty,
       [TL_SETUP_ADD] = needs_log (f),
+      [TL_SETUP_SETTINGS] = f->settings,
       [TL_SETUP_HANDOVER] = f->pending || !f->file,
   };
   unsigned changes = 0;
@@ -89,7 +91,8 @@ tl_setup_next (const struct tl_setup_facts *f)
   if (step != TL_SETUP_DONE || changes == 0)
     return step;
   step = (enum tl_setup_step)__builtin_ctz (changes);
-  if (step >= TL_SETUP_CREATE && !f->connected)
+  if (step >= TL_SETUP_CREATE && !f->connected &&
+      changes != 1U << TL_SETUP_SETTINGS)
     return TL_SETUP_AWAIT_PEER;
   if (step == TL_SETUP_ADD &&
       (!f->primary || !f->two_copies || f->labelled != TL_NO))

@@ -28,6 +28,8 @@ struct tl_setup_facts {
   bool units;        /* both are enabled and active */
   bool pending;      /* the handover has not happened on this machine */
   bool empty;        /* both nodes have lost their RAM */
+  bool options;      /* the ZFS module needs some, to lose no writes */
+  bool settings;     /* so do the pool or its NFS server */
   bool connected, primary, peer_primary, two_copies;
 };
 
@@ -35,11 +37,13 @@ enum tl_setup_step {
   /* The changes, in their order. */
   TL_SETUP_NAME,
   TL_SETUP_FILE,
+  TL_SETUP_OPTIONS,
   TL_SETUP_INIT,
   TL_SETUP_UNITS,
   TL_SETUP_CREATE,
   TL_SETUP_RENEW, /* of a volume that has never been a log */
   TL_SETUP_ADD,
+  TL_SETUP_SETTINGS, /* sync=always would be slow without the log */
   TL_SETUP_HANDOVER, /* until then, the stock NFS server may run */
 
   TL_SETUP_AWAIT_PEER,

@@ -228,6 +228,8 @@ FINDING (TL_FINDING_ARBITER_PLACE, "arbiter-place", WARNING, WARNING, 0,
 FINDING (TL_FINDING_ARBITER_TABLE, "arbiter-table", WARNING, WARNING, 0,
          "the node would not notice if an arbiter partition moved",
          "run systemctl reload twinlog@VOLUME")
+FINDING (TL_FINDING_LOSES_WRITES, "loses-writes", WARNING, WARNING,
+         TL_IS_ADVISORY, "a crash would lose acknowledged writes", "")
 FINDING (TL_FINDING_EARLY_ACK, "early-ack", WARNING, WARNING, TL_IS_ADVISORY,
          "acknowledged writes can be lost", "")
 FINDING (TL_FINDING_NO_ROOM, "no-room", WARNING, WARNING, TL_IS_ADVISORY,

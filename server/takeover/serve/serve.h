@@ -103,6 +103,12 @@ const char *serve_nfs_table (const char *name);
 bool serve_nfs_has_v3 (void);
 bool serve_nfs_has_v4 (void);
 
+/* This file in STATE, the directory of serve-nfs=, turns NFSv4.2 off for both
+ * machines at once, unless nfs.conf has that version.  STATE may be NULL.
+ */
+#define SERVE_NO_V42 "no-nfs-4.2"
+bool serve_nfs_has_v42 (const char *state);
+
 /* 0 without TCP, or with an unknown name. */
 uint16_t serve_nfs_port (void);
 bool serve_nfs_would_listen (const struct serve_address *address);

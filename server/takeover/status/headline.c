@@ -1,5 +1,6 @@
 #include "status/headline_draft.h"
 
+#include "lib/line.h"
 #include "lib/say.h"
 
 #include <time.h>
@@ -58,6 +59,10 @@ act_on (struct draft *d, struct status_finding finding)
     ACTION (d, "follow \"Replacing a disk\" in twinlog-guide(7)");
   else if (finding.kind == TL_FINDING_NO_AGENT && finding.node)
     draft_start_agent (d, finding.node);
+  else if (finding.kind == TL_FINDING_LOSES_WRITES && finding.node &&
+           d->report.n_pools == 1)
+    ACTION (d, "on %s, run: twinlog setup %s", finding.node,
+            SHELL_WORD (d->report.pools[0].name));
   else if (finding.kind == TL_FINDING_BUSY)
     draft_wait (d);
   else

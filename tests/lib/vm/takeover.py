@@ -21,6 +21,7 @@ from lib.vm.storage import VOLUME
 DEADLINE = float(os.environ.get('TWINLOG_DEADLINE', '15'))
 LOST_FOR = 30  # seconds of the rules T4 and T13
 LUNS = (1, 2, 3)
+FALLOCATE = 'zfs_fallocate_reserve_percent'
 SERVICES = {'serve-address': f'{nfs.ADDRESS}/24 eth2',
             'serve-nfs': '/tank/nfs-state'}
 SHARE = Site.share
@@ -58,6 +59,9 @@ def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
     machine.write(f'/etc/twinlog/{volume}.conf', ''.join(
         f'{key} = {value}\n' for key, value in parameters.items()
         if value is not None))
+    machine.run('mkdir -p /etc/modprobe.d && echo options zfs'
+                f' {FALLOCATE}=0 >/etc/modprobe.d/by-hand.conf &&'
+                f' echo 0 >{storage.PARAMETERS}/{FALLOCATE}')
 
 
 def without_zed(machine, command):
@@ -97,7 +101,8 @@ def set_up(site, **changes):
     for machine in site.nodes:
         configure(machine, **changes)
     create_pool(site.a)
-    site.a.run(f'zfs create -o {site.share} tank/data')
+    # Without attributes, the export needs no sync=always.
+    site.a.run(f'zfs create -o {site.share} -o xattr=off tank/data')
     create_volume(site.a)
     site.a.run(f'zpool add tank log {storage.NAME}')
     await_service(site.a)

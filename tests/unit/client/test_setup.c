@@ -23,12 +23,13 @@ combine (unsigned number, struct tl_setup_facts *f)
   bool *flags[] = {&f->proposed,     &f->named,      &f->file,
                    &f->units,        &f->connected,  &f->primary,
                    &f->peer_primary, &f->two_copies, &f->same_host_id,
-                   &f->pending,      &f->empty};
+                   &f->pending,      &f->empty,      &f->settings};
 
   for (int i = 0; i < (int)UNIT_COUNT (facts); i++)
     *facts[i] = digit (&number, 3);
   for (int i = 0; i < (int)UNIT_COUNT (flags); i++)
     *flags[i] = digit (&number, 2);
+  f->options = f->settings && f->proposed; /* one flag less halves the time */
   f->arbiter = digit (&number, 4);
   return number == 0;
 }
@@ -58,12 +59,18 @@ is_harmless (const struct tl_setup_facts *f, enum tl_setup_step step)
             (f->arbiter == TL_SETUP_ARBITER_RECORD && f->proposed));
   case TL_SETUP_RENEW:
     return no_log && f->pending && f->empty && f->connected;
+  case TL_SETUP_OPTIONS: /* --undo finds the machine's changes by its file */
+    return f->options && f->file;
+  case TL_SETUP_SETTINGS:
+    return f->settings && (f->connected || !f->pending) &&
+           (f->imported == TL_NO || f->logged == TL_YES);
   case TL_SETUP_HANDOVER:
-    return f->connected && (f->imported == TL_NO || f->logged == TL_YES);
+    return f->connected && !f->settings &&
+           (f->imported == TL_NO || f->logged == TL_YES);
   case TL_SETUP_ADD:
     return no_log && f->primary && f->two_copies && f->labelled == TL_NO;
   case TL_SETUP_DONE:
-    return f->named && f->file && f->units && !f->pending &&
+    return f->named && f->file && f->units && !f->pending && !f->settings &&
            (f->imported == TL_NO || f->logged == TL_YES);
   default:
     return true;

@@ -12,27 +12,50 @@
 
 #define ACKS_PATIENCE 120000 /* milliseconds, if a person waits */
 
-/* Append to LINES a text with its remedy for each such setting of this machine
- * and of the imported POOLS, an array of names.  NFS_STATE is serve-nfs=, or
- * NULL.  SERVED gets [SERVER, PATH, DATASET] for each LUN and each writable
- * Samba share; DATASET is empty outside the pools.  False if ZFS has not listed
- * a pool within LIMIT; a line says so.
+#define ACKS_PARAMETERS "/sys/module/zfs/parameters/"
+#define ACKS_OPTIONS "/etc/modprobe.d/twinlog.conf" /* setup's */
+#define ACKS_FALLOCATE "zfs_fallocate_reserve_percent"
+#define ACKS_FALLOCATE_DEFAULT "110"
+
+struct acks {
+  /* Each is one of these, and ends with the loss that it would close:
+   *   ["option", NAME, VALUE, LOSS]             of the ZFS module
+   *   ["property", NAME, VALUE, LOSS, DATASET]
+   *   ["nfs", "4.2", "off", LOSS, DATASET]
+   */
+  json_t *changes;
+  json_t *lines;    /* the losses that setup leaves, each with its remedy */
+  json_t *inherent; /* a text for the loss that no setting closes, or NULL */
+
+  /* [SERVER, PATH, DATASET] for each LUN and each writable Samba share.
+   * DATASET is empty outside the pools.
+   */
+  json_t *served;
+  bool listed; /* ZFS has listed the pools in time; else a line says so */
+};
+
+enum { CHANGE_NAME = 1, CHANGE_VALUE, CHANGE_LOSS, CHANGE_DATASET };
+
+/* Of this machine and of the imported POOLS, an array of names.  A pair without
+ * takeover= has no setup, and so gets lines instead of changes.  CONFIG may be
+ * NULL.
  */
-bool acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
-                json_t *lines, json_t *served);
+struct acks acks_find (const struct tl_node_config *config, const json_t *pools,
+                       int64_t limit);
+void acks_clear (struct acks *acks);
 
 /* ---- acks_report.c ---- */
 
 struct inspection;
 struct subject;
 
-/* Add the finding, and as many lines as a report has room for, to the
+/* Add the findings, and as many lines as a report has room for, to the
  * inspection INTO.  The pools are left out unless this machine SERVES them.
  */
 void acks_inspect (const struct subject *m, bool serves,
                    struct inspection *into);
 
-/* Replace that finding in the WARNINGS of a verdict by one entry for each
+/* Replace early-ack in the WARNINGS of a verdict by one entry for each
  * setting.  NODE is this node's status.
  */
 void acks_expand (const struct tl_node_config *config, const json_t *node,
@@ -40,8 +63,5 @@ void acks_expand (const struct tl_node_config *config, const json_t *node,
 
 /* Without takeover=: append a sentence for each setting to WARNINGS. */
 void acks_warn (const struct tl_node_config *config, json_t *warnings);
-
-/* For twinlog setup.  POOL is NULL unless it is imported. */
-void acks_print (const struct tl_node_config *config, const char *pool);
 
 #endif

@@ -1,12 +1,20 @@
-/* ACLs and other extended attributes that an fsync does not log.
+/* Modes, ACLs and other extended attributes that a commit does not log.
  *
- * With xattr=dir, each is a file of its own.  The log has its creation without
- * its content, and an empty ACL gives EIO (zpl_xattr_set_dir).  With xattr=sa,
- * only the feature zilsaxattr logs it (zfs_sa_set_xattr).
+ * nfsd answers SETXATTR, REMOVEXATTR and NFSv3's SETACL without a commit, and
+ * with xattr=dir no commit includes the attribute's content
+ * (zpl_xattr_set_dir). So these need sync=always.  xattr=sa is logged only with
+ * the pool feature zilsaxattr, and then an empty value or a removal can end the
+ * replay of the dataset (zfs_replay_setsaxattr).
  */
 #include "machine/inspect/acks_search.h"
-#include "machine/inspect/findings.h"
+#include "machine/inspect/require.h"
 #include "lib/line.h"
+#include "serve/exports.h"
+#include "serve/serve.h"
+
+#include <glob.h>
+
+#define NFSD "/proc/fs/nfsd/"
 
 static bool
 has (const struct search *s, const char *dataset, const char *property,
@@ -15,76 +23,169 @@ has (const struct search *s, const char *dataset, const char *property,
   return strcmp (acks_value (s, dataset, property), value) == 0;
 }
 
+static bool
+takes_attributes (const struct search *s, const char *dataset)
+{
+  return has (s, dataset, "type", "filesystem") &&
+         !has (s, dataset, "xattr", "off") &&
+         !has (s, dataset, "readonly", "on");
+}
+
+static bool
+takes_acls (const struct search *s, const char *dataset)
+{
+  return takes_attributes (s, dataset) &&
+         (has (s, dataset, "acltype", "posix") ||
+          has (s, dataset, "acltype", "posixacl"));
+}
+
 /* xattr=on means dir before OpenZFS 2.3. */
 static bool
 uses_sa (const struct search *s, const char *dataset)
 {
-  char version[64];
-
   return has (s, dataset, "xattr", "sa") ||
-         (has (s, dataset, "xattr", "on") &&
-          host_line (host_path ("/sys/module/zfs/version"), version,
-                     sizeof version) &&
-          strverscmp (version, "2.3") >= 0);
+         (has (s, dataset, "xattr", "on") && !acks_zfs_is_before ("2.3"));
 }
 
-/* POOLS keeps the answers. */
+/* ---- NFS ---- */
+
+/* The file systems that a client may change, and expects commits of. */
+static json_t *
+exported (const struct search *s)
+{
+  json_auto_t *exports = exports_by_real_path (), *directories = json_object ();
+  json_t *clients, *value;
+  const char *directory, *client;
+
+  exports_read (serve_nfs_table ("etab"), exports);
+  json_object_foreach (exports, directory, clients)
+    json_object_foreach (clients, client, value) {
+      const char *options = json_string_value (value);
+
+      if (strstr (options, ",rw,") && !strstr (options, ",async,") &&
+          !status_is_true (directories, directory))
+        json_object_set_new_nocheck (
+            directories, directory,
+            json_boolean (strstr (options, ",crossmnt,")));
+    }
+  return acks_file_systems (s, directories);
+}
+
 static bool
-logs_sa (const char *dataset, json_t *pools)
+file_has (const char *path, const char *words)
 {
-  char pool[POOL_NAME_SIZE];
-  struct run run = {.argv = WORDS ("zpool", "get", "-H", "-o", "value",
-                                   "feature@zilsaxattr", pool),
-                    .limit = ACKS_LIMIT};
+  char text[PATH_MAX];
 
-  snprintf (pool, sizeof pool, "%.*s", (int)strcspn (dataset, "/"), dataset);
-  if (!json_object_get (pools, pool))
-    json_object_set_new (
-        pools, pool,
-        json_boolean (run_one (&run) == 0 &&
-                      (strcmp (run.output, "active\n") == 0 ||
-                       strcmp (run.output, "enabled\n") == 0)));
-  run_clear (&run);
-  return status_is_true (pools, pool);
+  return host_text (path, text, sizeof text) > 0 && strstr (text, words);
 }
 
-/* Samba's shares are told to use sync=always anyway. */
 static bool
-can_lose (const struct search *s, const char *dataset, json_t *pools)
+nfsd_runs (void)
 {
-  bool acls = has (s, dataset, "acltype", "posix") ||
-              has (s, dataset, "acltype", "posixacl"),
-       samba = has (s, dataset, "sharesmb", "on");
-  const json_t *item;
+  char threads[16];
 
-  FOR_REQUIRED (s->served, "Samba", item)
-    samba |= strcmp (require_text (item, 2), dataset) == 0;
-  if (!(acls || samba) || has (s, dataset, "xattr", "off") ||
-      has (s, dataset, "readonly", "on"))
-    return false;
-  return uses_sa (s, dataset) ? !logs_sa (dataset, pools)
-                              : acls && !acks_is_always (s, dataset);
+  return host_line (host_path (NFSD "threads"), threads, sizeof threads) &&
+         atoi (threads) > 0;
 }
 
-/* A dataset that would inherit the remedy is not named. */
-void
-acks_of_attributes (const struct search *s)
+/* A mount keeps its version, and would fail without it.  Only a server that has
+ * ended its grace period knows its clients.
+ */
+static bool
+is_v42_unused (void)
 {
-  json_auto_t *pools = json_object (), *losing = json_object ();
+  AUTO (globfree) glob_t clients = {};
+  bool unused = nfsd_runs () &&
+                file_has (host_path (NFSD "versions"), "+4.1") &&
+                file_has (host_path (NFSD "v4_end_grace"), "Y");
+
+  glob (host_path (NFSD "clients/*/info"), 0, NULL, &clients);
+  for (size_t i = 0; unused && i < clients.gl_pathc; i++)
+    unused = !file_has (clients.gl_pathv[i], "\nminor version: 2\n");
+  return unused;
+}
+
+/* With ACLs, NFSv4.2 leaves the umask to ZFS, which applies it after it has
+ * logged the mode (zpl_init_acl).  Will that version be served?
+ */
+static bool
+keeps_v42 (const struct search *s, json_t *exported)
+{
   json_t *value;
   const char *name;
+  char loss[POOL_NAME_SIZE + 96];
+
+  if (nfsd_runs () ? !file_has (host_path (NFSD "versions"), "+4.2")
+                   : !serve_nfs_has_v42 (s->nfs_state))
+    return false;
+  json_object_foreach (exported, name, value) {
+    bool is_setups;
+
+    if (!takes_acls (s, name))
+      continue;
+    is_setups =
+        s->has_setup && s->nfs_state && !serve_setting ("nfsd vers4.2", "")[0];
+    snprintf (loss, sizeof loss,
+              "files that NFSv4.2 creates in %s can lose their umask", name);
+    if (is_setups && is_v42_unused ()) {
+      json_array_append_new (
+          s->found->changes,
+          json_pack ("[s, s, s, s, s]", "nfs", "4.2", "off", loss, name));
+      return false;
+    }
+    acks_add (
+        s, "%s; remount all clients with vers=4.1, and then %s", loss,
+        is_setups
+            ? "run twinlog setup again, while NFS runs"
+            : "set vers4.2=n in nfs.conf on both machines, and restart NFS");
+    break;
+  }
+  return true;
+}
+
+/* ---- The datasets ---- */
+
+static void
+name_modes (const struct search *s, const char *first, size_t n)
+{
+  char more[48] = "";
+
+  if (n > 1)
+    snprintf (more, sizeof more, " and %zu more", n - 1);
+  s->found->inherent = json_sprintf (
+      "with acltype=posix (%s%s), a mode that comes from an ACL is not logged, "
+      "so the newest files can get wider modes; no setting ends that, but an "
+      "OpenZFS after 2.4 will",
+      first, more);
+}
+
+void
+acks_of_attributes (const struct search *s, const json_t *samba)
+{
+  json_auto_t *nfs = exported (s), *to_dir = json_object ();
+  bool v42 = json_object_size (nfs) > 0 && keeps_v42 (s, nfs);
+  const char *name, *first = NULL;
+  size_t with_acls = 0;
+  json_t *value;
 
   json_object_foreach (s->datasets, name, value) {
-    if (!can_lose (s, name, pools))
+    bool acls = takes_acls (s, name);
+    json_auto_t *loss = NULL;
+
+    if (!takes_attributes (s, name) ||
+        !(json_object_get (samba, name) ||
+          (json_object_get (nfs, name) && (acls || v42))))
       continue;
-    json_object_set_new (losing, name, json_true ());
-    if (!acks_follows_parent (s, name, "xattr", losing) ||
-        !acks_follows_parent (s, name, "sync", losing))
-      acks_add (s,
-                "the newest files in %s can lose their ACLs and attributes, or "
-                "give EIO; run zfs set %s %s",
-                name,
-                logs_sa (name, pools) ? "xattr=sa" : "xattr=dir sync=always",
-                SHELL_WORD (name));
+    if (acls && with_acls++ == 0)
+      first = name;
+    loss = json_sprintf ("files in %s can lose their newest %s", name,
+                         acls ? "ACLs" : "extended attributes");
+    if (uses_sa (s, name))
+      json_object_set (to_dir, name, loss);
+    if (!acks_is_always (s, name) && !json_object_get (s->always, name))
+      json_object_set (s->always, name, loss);
   }
+  acks_settle (s, "xattr", "dir", to_dir);
+  if (first)
+    name_modes (s, first, with_acls);
 }

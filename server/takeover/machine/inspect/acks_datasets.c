@@ -1,5 +1,4 @@
-/* The properties of the datasets, and the parameters of the ZFS module. */
-#include "machine/inspect/acks.h"
+/* The properties of the datasets, and the search as a whole. */
 #include "machine/inspect/acks_search.h"
 #include "lib/clock.h"
 #include "lib/say.h"
@@ -11,10 +10,8 @@
 #include "machine/zfs/table.h"
 
 #include <fnmatch.h>
-#include <stdcountof.h>
 
 #define INHERITED "inherited from "
-#define PARAMETERS "/sys/module/zfs/parameters/"
 #define HEIRS 200 /* bytes of their names in one line */
 
 void
@@ -23,8 +20,8 @@ acks_add (const struct search *s, const char *format, ...)
   char line[1024], clean[sizeof line];
 
   FORMAT_INTO (line, format);
-  json_array_append_new (
-      s->lines, tl_json_string (control_clean (line, clean, sizeof clean)));
+  json_array_append_new (s->found->lines, tl_json_string (control_clean (
+                                              line, clean, sizeof clean)));
 }
 
 /* ---- The table ---- */
@@ -55,15 +52,10 @@ acks_origin (const struct search *s, const char *dataset, const char *property)
 }
 
 bool
-acks_follows_parent (const struct search *s, const char *dataset,
-                     const char *property, const json_t *parents)
+acks_is_default (const struct search *s, const char *dataset,
+                 const char *property)
 {
-  const char *slash = strrchr (dataset, '/');
-
-  return slash &&
-         json_object_getn (parents, dataset, (size_t)(slash - dataset)) &&
-         (acks_origin (s, dataset, property) != dataset ||
-          strcmp (field (s, dataset, property, 1), "default") == 0);
+  return strcmp (field (s, dataset, property, 1), "default") == 0;
 }
 
 /* udev's link has a plus for each blank. */
@@ -123,6 +115,37 @@ acks_file_system_of (const struct search *s, const char *path)
   return json_object_get (s->datasets, dataset) ? dataset : NULL;
 }
 
+static bool
+is_below_any (const char *point, const json_t *directories)
+{
+  for (const char *slash = point; slash; slash = strchr (slash + 1, '/'))
+    if (json_object_getn (directories, point, (size_t)(slash - point) ?: 1))
+      return true;
+  return false;
+}
+
+json_t *
+acks_file_systems (const struct search *s, json_t *directories)
+{
+  json_auto_t *crossed = json_object ();
+  json_t *found = json_object (), *value;
+  const char *path, *dataset;
+  char real[PATH_MAX];
+
+  json_object_foreach (directories, path, value) {
+    if ((dataset = acks_file_system_of (s, path)))
+      json_object_set_new (found, dataset, json_true ());
+    if (json_is_true (value))
+      json_object_set_nocheck (crossed, realpath (path, real) ?: path, value);
+  }
+  if (json_object_size (crossed) > 0)
+    json_object_foreach (require_mounts (), path, value)
+      if (json_object_get (s->datasets, json_string_value (value) ?: "") &&
+          is_below_any (path, crossed))
+        json_object_set_new (found, json_string_value (value), json_true ());
+  return found;
+}
+
 const char *
 acks_note_served (const struct search *s, const char *server, const char *path)
 {
@@ -131,7 +154,7 @@ acks_note_served (const struct search *s, const char *server, const char *path)
   if (path[0] != '/')
     return NULL;
   json_array_append_new (
-      s->served,
+      s->found->served,
       json_pack ("[s, o, s]", server, tl_json_string (path), dataset ?: ""));
   return dataset;
 }
@@ -144,42 +167,14 @@ acks_is_always (const struct search *s, const char *dataset)
   return strcmp (acks_value (s, dataset, "sync"), "always") == 0;
 }
 
-static bool
-add_lacking (const struct search *s, const char *dataset, json_t *lacking)
-{
-  if (!dataset || !json_object_get (s->datasets, dataset) ||
-      acks_is_always (s, dataset))
-    return false;
-  json_object_set_new_nocheck (lacking, dataset, json_true ());
-  return true;
-}
-
-bool
-acks_lacking (const struct search *s, const char *directory, bool below,
-              json_t *lacking)
-{
-  bool any = add_lacking (s, acks_file_system_of (s, directory), lacking);
-  char real[PATH_MAX];
-  const char *point;
-  json_t *dataset;
-
-  if (!below)
-    return any;
-  directory = realpath (directory, real) ?: directory;
-  directory += strcmp (directory, "/") == 0;
-  json_object_foreach (require_mounts (), point, dataset)
-    if (host_is_below (point, directory))
-      any = add_lacking (s, json_string_value (dataset), lacking) || any;
-  return any;
-}
-
 void
 acks_need_always (const struct search *s, const char *server,
                   const char *dataset)
 {
   if (!acks_is_always (s, dataset))
-    acks_add (s, "%s exports %s with a write cache; run zfs set sync=always %s",
-              server, dataset, SHELL_WORD (dataset));
+    json_object_set_new_nocheck (
+        s->always, dataset,
+        json_sprintf ("%s exports %s with a write cache", server, dataset));
 }
 
 /* ---- sync=disabled ---- */
@@ -204,9 +199,10 @@ name_disabled (const struct search *s, const char *origin, const json_t *heirs,
 }
 
 static void
-find_disabled (const struct search *s, const char *nfs_state)
+find_disabled (const struct search *s)
 {
-  const char *state = nfs_state ? acks_file_system_of (s, nfs_state) : NULL;
+  const char *state =
+      s->nfs_state ? acks_file_system_of (s, s->nfs_state) : NULL;
   json_t *origins = json_object (), *value;
   const char *name;
 
@@ -227,69 +223,53 @@ find_disabled (const struct search *s, const char *nfs_state)
   json_decref (origins);
 }
 
-/* ---- The module ---- */
-
-enum tl_fact
-acks_parameter (const char *name)
-{
-  char value[16];
-
-  if (!host_line (host_path (PARAMETERS "%s", name), value, sizeof value) ||
-      !value[0])
-    return TL_UNKNOWN;
-  return strcmp (value, "0") != 0 ? TL_YES : TL_NO;
-}
-
-/* See zfs(4). */
-static void
-find_parameters (const struct search *s)
-{
-  static const struct {
-    const char *name, *effect;
-    bool safe;
-  } parameters[] = {
-      {"zil_replay_disable", "ZFS discards the log instead of replaying it",
-       false},
-      {"zil_nocacheflush", "a commit does not flush the disks' caches", false},
-      {"zfs_nocacheflush", "ZFS never flushes the disks' caches", false},
-      {"zfs_zil_saxattr", "ZFS does not log extended attributes", true}};
-
-  for (size_t i = 0; i < countof (parameters); i++)
-    if (acks_parameter (parameters[i].name) ==
-        (parameters[i].safe ? TL_NO : TL_YES))
-      acks_add (s,
-                "with %s=%d, %s; remove it from /etc/modprobe.d, and run echo "
-                "%d >" PARAMETERS "%s",
-                parameters[i].name, !parameters[i].safe, parameters[i].effect,
-                parameters[i].safe, parameters[i].name);
-}
+/* ---- The search ---- */
 
 /* sync=standard is advised before sync=always, so that the last remedy wins. */
-bool
-acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
-           json_t *lines, json_t *served)
+struct acks
+acks_find (const struct tl_node_config *config, const json_t *pools,
+           int64_t limit)
 {
   json_auto_t *datasets = json_object (), *zvols = json_object ();
-  struct search s = {lines, datasets, zvols, served};
+  json_auto_t *always = json_object (), *samba = NULL;
+  struct acks found = {.changes = json_array (),
+                       .lines = json_array (),
+                       .served = json_array (),
+                       .listed = true};
+  struct search s = {.found = &found,
+                     .has_setup = config && config->fence != TL_FENCE_OFF,
+                     .nfs_state = config ? config->serve_nfs : NULL,
+                     .datasets = datasets,
+                     .zvols = zvols,
+                     .always = always};
   int64_t end = clock_milliseconds () + limit;
-  bool listed = true;
 
-  find_parameters (&s);
+  acks_of_module (&s);
   for (size_t i = 0; i < json_array_size (pools); i++)
     if (!list (&s, require_text (pools, i), end - clock_milliseconds ())) {
       acks_add (&s,
                 "the settings of %s are unknown, because zfs get fails or is "
                 "too slow; see zpool status",
                 require_text (pools, i));
-      listed = false;
+      found.listed = false;
     }
   if (json_object_size (s.datasets) > 0) {
-    find_disabled (&s, nfs_state);
+    find_disabled (&s);
     acks_of_nfs (&s);
-    acks_of_samba (&s);
+    samba = acks_of_samba (&s);
     acks_of_targets (&s);
     acks_of_tgt (&s);
-    acks_of_attributes (&s);
+    acks_of_attributes (&s, samba);
+    acks_settle (&s, "sync", "always", always);
   }
-  return listed;
+  return found;
+}
+
+void
+acks_clear (struct acks *acks)
+{
+  json_decref (acks->changes);
+  json_decref (acks->lines);
+  json_decref (acks->inherent);
+  json_decref (acks->served);
 }

@@ -1,4 +1,4 @@
-/* The lines of acks_find in an inspection, in twinlog check and in setup. */
+/* The lines of acks_find in an inspection, and in twinlog check. */
 #include "machine/inspect/acks.h"
 #include "query/control.h"
 #include "status/read.h"
@@ -8,6 +8,7 @@
 #include "report/report_json.h"
 #include "lib/cleanup.h"
 #include "lib/fields.h"
+#include "lib/line.h"
 
 #include <fnmatch.h>
 #include <glob.h>
@@ -33,24 +34,55 @@ add_finding (const struct subject *m, const json_t *lines,
                    n == 1 ? "" : "s");
 }
 
+static void
+add_changes (const struct subject *m, const json_t *changes,
+             struct inspection *into)
+{
+  size_t n = json_array_size (changes);
+  const json_t *last = json_array_get (changes, n - 1);
+  const char *pool = require_text (last, CHANGE_DATASET);
+  char name[POOL_NAME_SIZE], more[48] = "";
+
+  if (n == 0)
+    return;
+  if (!pool[0])
+    pool = m->facts->n_pools > 0 ? m->pools[0]->name : m->volume;
+  snprintf (name, sizeof name, "%.*s", (int)strcspn (pool, "/"), pool);
+  if (n > 1)
+    snprintf (more, sizeof more, " (and %zu more)", n - 1);
+  inspect_found (into, TL_FINDING_LOSES_WRITES,
+                 "%.200s%s; run twinlog setup %s",
+                 require_text (last, CHANGE_LOSS), more, SHELL_WORD (name));
+}
+
+/* The last one needs no action, and so makes no finding. */
+static json_t *
+all_lines (const struct acks *acks)
+{
+  json_t *lines = json_copy (acks->lines);
+
+  json_array_append (lines, acks->inherent);
+  return lines;
+}
+
 void
 acks_inspect (const struct subject *m, bool serves, struct inspection *into)
 {
-  json_auto_t *pools = json_array (), *lines = json_array ();
-  json_auto_t *served = json_array ();
+  json_auto_t *pools = json_array (), *lines = NULL;
+  AUTO (acks_clear) struct acks acks = {};
   char *end = into->early_acks;
   unsigned *n = &into->is.early_acks.lines.n;
   size_t used = 0, i;
-  bool complete;
   json_t *line;
 
   for (unsigned p = 0; serves && p < m->facts->n_pools; p++)
     json_array_append_new (pools, json_string (m->pools[p]->name));
-  complete = acks_find (pools, m->config ? m->config->serve_nfs : NULL,
-                        INSPECT_LIMIT, lines, served);
-  if (complete)
-    inspect_servers (m, served, into);
-  add_finding (m, lines, into);
+  acks = acks_find (m->config, pools, INSPECT_LIMIT);
+  if (acks.listed)
+    inspect_servers (m, acks.served, into);
+  add_changes (m, acks.changes, into);
+  add_finding (m, acks.lines, into);
+  lines = all_lines (&acks);
   json_array_foreach (lines, i, line) {
     used += json_dumpb (line, NULL, 0, TL_JSON_FORM | JSON_ENCODE_ANY);
     if (used > ACKS_ROOM || *n == TL_TEXTS_MAX)
@@ -59,7 +91,7 @@ acks_inspect (const struct subject *m, bool serves, struct inspection *into)
     ++*n;
   }
   into->is.early_acks.reported = true;
-  into->is.early_acks.complete = complete && *n == json_array_size (lines);
+  into->is.early_acks.complete = acks.listed && *n == json_array_size (lines);
 }
 
 /* ---- The commands ---- */
@@ -75,12 +107,10 @@ sentence (const char *node, const char *text, char line[LINE])
 static json_t *
 find_here (const struct tl_node_config *config, json_t *pools)
 {
-  json_t *lines = json_array (), *served = json_array ();
+  AUTO (acks_clear) struct acks acks = acks_find (config, pools, ACKS_PATIENCE);
 
-  acks_find (pools, config->serve_nfs, ACKS_PATIENCE, lines, served);
-  json_decref (served);
   json_decref (pools);
-  return lines;
+  return all_lines (&acks);
 }
 
 static void
@@ -194,16 +224,4 @@ acks_warn (const struct tl_node_config *config, json_t *warnings)
         warnings,
         json_sprintf ("%s (see twinlog-services(7))",
                       sentence (NULL, require_text (lines, i), line)));
-}
-
-void
-acks_print (const struct tl_node_config *config, const char *pool)
-{
-  json_auto_t *lines = find_here (config, json_pack ("[s*]", pool));
-  char line[LINE];
-
-  for (size_t i = 0; i < json_array_size (lines); i++)
-    printf ("Warning: %s\n", sentence (NULL, require_text (lines, i), line));
-  if (json_array_size (lines) > 0)
-    puts ("Setup changes none of these settings.\n");
 }

@@ -2,6 +2,7 @@
 #ifndef TWINLOG_MACHINE_INSPECT_ACKS_SEARCH_H
 #define TWINLOG_MACHINE_INSPECT_ACKS_SEARCH_H
 
+#include "machine/inspect/acks.h"
 #include "lib/allocate.h"
 #include "lib/cleanup.h"
 #include "lib/host.h"
@@ -13,10 +14,12 @@
 #define ACKS_LIMIT 20000 /* milliseconds for a program other than zfs */
 
 struct search {
-  json_t *lines;
+  struct acks *found;
+  bool has_setup;
+  const char *nfs_state; /* serve-nfs=, or NULL */
   json_t *datasets; /* by name, parents first: {PROPERTY: [VALUE, SOURCE]} */
   json_t *zvols;    /* the name for each path of a zvol's device */
-  json_t *served;   /* as in acks_find */
+  json_t *always;   /* the loss of each dataset that needs sync=always */
 };
 
 /* ---- datasets.c ---- */
@@ -32,9 +35,9 @@ const char *acks_value (const struct search *s, const char *dataset,
 const char *acks_origin (const struct search *s, const char *dataset,
                          const char *property);
 
-/* Would DATASET inherit PROPERTY from a parent that is a key of PARENTS? */
-bool acks_follows_parent (const struct search *s, const char *dataset,
-                          const char *property, const json_t *parents);
+/* Has nobody set PROPERTY, on DATASET or above it? */
+bool acks_is_default (const struct search *s, const char *dataset,
+                      const char *property);
 
 /* The zvol that has the device PATH, or the file system that has the file PATH.
  * NULL if it is not of the pools.
@@ -46,26 +49,41 @@ const char *acks_file_system_of (const struct search *s, const char *path);
 const char *acks_note_served (const struct search *s, const char *server,
                               const char *path);
 
-/* Is this parameter of the ZFS module other than 0? */
-enum tl_fact acks_parameter (const char *name);
-
 bool acks_is_always (const struct search *s, const char *dataset);
 
-/* Add to the object LACKING each file system without sync=always that has
- * DIRECTORY, or with BELOW is mounted below it.  Is there any?
+/* The file systems of the pools, as the keys of a new object, that have one of
+ * the keys of DIRECTORIES, or are mounted below one whose value is true.
  */
-bool acks_lacking (const struct search *s, const char *directory, bool below,
-                   json_t *lacking);
+json_t *acks_file_systems (const struct search *s, json_t *directories);
 
 /* SERVER acknowledges writes to DATASET that only sync=always would log. */
 void acks_need_always (const struct search *s, const char *server,
                        const char *dataset);
 
+/* ---- properties.c ---- */
+
+/* Add a change or a line for each dataset in LOSSES, unless it would inherit
+ * the VALUE from another.  LOSSES has a text for each, and may grow.
+ */
+void acks_settle (const struct search *s, const char *property,
+                  const char *value, json_t *losses);
+
+/* ---- module.c ---- */
+
+/* Is this parameter of the ZFS module other than 0? */
+enum tl_fact acks_parameter (const char *name);
+
+/* Is the loaded OpenZFS known to be older than VERSION? */
+bool acks_zfs_is_before (const char *version);
+
+void acks_of_module (const struct search *s);
+
 /* ---- attributes.c, shares.c, targets.c ---- */
 
-void acks_of_attributes (const struct search *s); /* after the servers */
+/* Returns the file systems that Samba may write, as acks_file_systems does. */
+json_t *acks_of_samba (const struct search *s);
+void acks_of_attributes (const struct search *s, const json_t *samba);
 void acks_of_nfs (const struct search *s);
-void acks_of_samba (const struct search *s);
 void acks_of_targets (const struct search *s);
 
 /* ---- tgt.c ---- */

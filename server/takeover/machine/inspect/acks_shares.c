@@ -66,20 +66,39 @@ find_properties (const struct search *s, json_t *named)
   }
 }
 
+static bool
+lacks_always (const struct search *s, const char *directory, bool below)
+{
+  json_auto_t *one = json_object (), *datasets = NULL;
+  json_t *value;
+  const char *name;
+
+  json_object_set_new_nocheck (one, directory, json_boolean (below));
+  datasets = acks_file_systems (s, one);
+  json_object_foreach (datasets, name, value)
+    if (!acks_is_always (s, name))
+      return true;
+  return false;
+}
+
 /* The first of the CLIENTS of DIRECTORY that is answered early, or NULL. */
 static const char *
-early_client (const struct search *s, const char *directory, json_t *clients,
-              json_t *lacking)
+early_client (const struct search *s, const char *directory, json_t *clients)
 {
+  bool tried[2] = {};
   const char *client;
   json_t *value;
 
   json_object_foreach (clients, client, value) {
     const char *options = json_string_value (value);
+    bool below = strstr (options, ",crossmnt,");
 
-    if (strstr (options, ",async,") && strstr (options, ",rw,") &&
-        acks_lacking (s, directory, strstr (options, ",crossmnt,"), lacking))
+    if (!strstr (options, ",async,") || !strstr (options, ",rw,") ||
+        tried[below])
+      continue;
+    if (lacks_always (s, directory, below))
       return client;
+    tried[below] = true;
   }
   return NULL;
 }
@@ -89,14 +108,14 @@ static void
 find_in_line (const struct search *s, const struct export_line *line,
               json_t *named)
 {
-  json_auto_t *exports = json_object (), *lacking = json_object ();
+  json_auto_t *exports = json_object ();
   json_t *clients;
   const char *directory;
   char real[PATH_MAX];
 
   exports_add (exports, line);
   json_object_foreach (exports, directory, clients)
-    if (early_client (s, directory, clients, lacking)) {
+    if (early_client (s, directory, clients)) {
       json_object_set_new_nocheck (
           named, realpath (directory, real) ?: directory, json_true ());
       acks_add (s,
@@ -109,14 +128,14 @@ find_in_line (const struct search *s, const struct export_line *line,
 static void
 find_in_force (const struct search *s, const json_t *named)
 {
-  json_auto_t *exports = json_object (), *lacking = json_object ();
+  json_auto_t *exports = json_object ();
   json_t *clients;
   const char *directory, *client;
 
   exports_read (serve_nfs_table ("etab"), exports);
   json_object_foreach (exports, directory, clients)
     if (!json_object_get (named, directory) &&
-        (client = early_client (s, directory, clients, lacking)) &&
+        (client = early_client (s, directory, clients)) &&
         !json_object_get (named, acks_file_system_of (s, directory) ?: ""))
       acks_add (s,
                 "exportfs has exported %.400s to %.200s with async; export it "
@@ -145,7 +164,7 @@ struct share {
 
 /* A variable such as %U may stand for any directory. */
 static void
-add_share (const struct search *s, struct share *share, json_t *lacking)
+add_share (const struct search *s, struct share *share, json_t *directories)
 {
   char *variable = strchr (share->path, '%');
 
@@ -157,14 +176,14 @@ add_share (const struct search *s, struct share *share, json_t *lacking)
     variable[variable == share->path] = '\0';
   }
   acks_note_served (s, "Samba", share->path);
-  acks_lacking (s, share->path, true, lacking);
+  json_object_set_new_nocheck (directories, share->path, json_true ());
 }
 
 /* testparm prints [global] first, and for a share only what differs from it.
  * Without -v, it omits the defaults that [global] sets for the shares.
  */
 static void
-add_configured (const struct search *s, json_t *lacking)
+add_configured (const struct search *s, json_t *directories)
 {
   AUTO (run_clear)
   struct run run = run_ask (ACKS_LIMIT, WORDS ("testparm", "-sv"));
@@ -179,7 +198,7 @@ add_configured (const struct search *s, json_t *lacking)
               run.status == RUN_HUNG ? "is too slow" : "fails");
   for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));)
     if (line[0] == '[' && strcasecmp (line, "[global]") != 0) {
-      add_share (s, &share, lacking);
+      add_share (s, &share, directories);
       share = preset;
       current = &share;
       if (strcasecmp (line, "[homes]") == 0 && !share.path[0])
@@ -190,12 +209,12 @@ add_configured (const struct search *s, json_t *lacking)
       current->has_writers = true;
     else
       sscanf (line, " path = %4095[^\n]", current->path);
-  add_share (s, &share, lacking);
+  add_share (s, &share, directories);
 }
 
 /* Those of net usershare, which sharesmb uses. */
 static void
-add_user_shares (const struct search *s, json_t *lacking)
+add_user_shares (json_t *directories)
 {
   char text[PATH_MAX], *path;
   AUTO (globfree) glob_t files = {0};
@@ -206,25 +225,26 @@ add_user_shares (const struct search *s, json_t *lacking)
         (path = strstr (text, "\npath=/"))) {
       path += strlen ("\npath=");
       *strchrnul (path, '\n') = '\0';
-      acks_lacking (s, path, true, lacking);
+      json_object_set_new_nocheck (directories, path, json_true ());
     }
 }
 
-void
+json_t *
 acks_of_samba (const struct search *s)
 {
-  json_t *lacking = json_object (), *value;
+  json_auto_t *directories = json_object ();
+  json_t *shared, *value;
   const char *name;
 
   if (access (host_path ("/etc/samba/smb.conf"), F_OK) == 0)
-    add_configured (s, lacking);
-  add_user_shares (s, lacking);
-  json_object_foreach (s->datasets, name, value)
-    if (strcmp (acks_value (s, name, "sharesmb"), "on") == 0 &&
-        !acks_is_always (s, name))
-      json_object_set_new_nocheck (lacking, name, json_true ());
-  json_object_foreach (lacking, name, value)
-    if (!acks_follows_parent (s, name, "sync", lacking))
+    add_configured (s, directories);
+  add_user_shares (directories);
+  shared = acks_file_systems (s, directories);
+  json_object_foreach (s->datasets, name, value) {
+    if (strcmp (acks_value (s, name, "sharesmb"), "on") == 0)
+      json_object_set_new (shared, name, json_true ());
+    if (json_object_get (shared, name))
       acks_need_always (s, "Samba", name);
-  json_decref (lacking);
+  }
+  return shared;
 }

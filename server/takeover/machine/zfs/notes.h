@@ -13,4 +13,7 @@
 /* Its value is the dataset's GUID, since children inherit a property. */
 #define STALE_NOTE "twinlog:stale-log"
 
+/* Followed by the name of a property: the value that twinlog setup has set. */
+#define SETUP_NOTE "twinlog:setup."
+
 #endif

@@ -38,7 +38,7 @@ zfs_table_read (const struct zfs_query *query, unsigned needed)
   if (!query->alone) {
     *word++ = "-r";
     *word++ = "-t";
-    *word++ = query->local ? "filesystem" : "filesystem,volume";
+    *word++ = "filesystem,volume";
   }
   if (query->local) {
     *word++ = "-s";

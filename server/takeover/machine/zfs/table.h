@@ -11,9 +11,9 @@ struct zfs_query {
   const char *columns;    /* of -o; each costs time for every dataset */
   const char *properties; /* of zfs get; NULL: run zfs list */
   bool alone;             /* without the descendants of DATASET */
-  bool local;   /* zfs get: only what is set on a file system itself */
-  bool exact;   /* numbers have no unit */
-  bool patient; /* this and LIMIT are as in struct run */
+  bool local;             /* zfs get: only what is set on a dataset itself */
+  bool exact;             /* numbers have no unit */
+  bool patient;           /* this and LIMIT are as in struct run */
   int64_t limit;
 };
 

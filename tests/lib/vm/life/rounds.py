@@ -35,7 +35,9 @@ class Life:
 
         takeover.each(site.nodes, self.configure)
         self.pool.create()
-        site.a.run(f'zfs create -o {site.share} tank/data')
+        # Without attributes, no new export needs sync=always.
+        site.a.run('zfs set xattr=off tank &&'
+                   f' zfs create -o {site.share} tank/data')
         takeover.create_volume(site.a)
         site.a.run(f'zpool add tank log {storage.NAME}')
         takeover.await_service(site.a)

@@ -66,6 +66,10 @@ static const struct {
     {NOT_READY, FINDING ("problems", "host-differs", "x"), "served",
      "tank: served by a, but a takeover would change client access",
      "entry host-differs"},
+    {"'takeover-warnings':[{'reason':'early-ack','node':'a'},"
+     "{'reason':'loses-writes','node':'b'}]",
+     "", "served", "tank: served by a, but a crash would LOSE WRITES",
+     "=on b, run: twinlog setup tank"},
     {FINDING ("warnings", "of-a-later-release", "x; PASTED"), "", "served",
      "tank: served by a, with a warning", "entry FINDINGS"},
     {"'takeover-warnings':[{'reason':'arbiter-disk','node':'a'}," DEAD_DISK "]",

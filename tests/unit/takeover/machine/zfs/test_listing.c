@@ -97,7 +97,7 @@ START_TEST (dataset_table)
        "list -Hp -r -t filesystem,volume -o a,b tank"},
       {{"tank/x", "a,b", .alone = true}, "list -H -o a,b tank/x"},
       {{"tank", "a,b", "all", .local = true},
-       "get -H -r -t filesystem -s local -o a,b all tank"},
+       "get -H -r -t filesystem,volume -s local -o a,b all tank"},
   };
 
   unit_file ("zfs", "#!/bin/sh\n"
