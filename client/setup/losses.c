@@ -9,7 +9,11 @@
 #include <sys/stat.h>
 
 /* With a root on ZFS, the module is loaded with the initramfs's options. */
-#define INITRAMFS_HOOK "/usr/share/initramfs-tools/hooks/zfs"
+static bool
+has_initramfs (void)
+{
+  return setup_exists (host_path ("/usr/share/initramfs-tools/hooks/zfs"));
+}
 
 static bool
 is_kind (const json_t *change, const char *kind)
@@ -73,8 +77,9 @@ show (const char *indent, const json_t *change)
   const char *value = require_text (change, CHANGE_VALUE);
 
   if (is_kind (change, "option"))
-    printf ("%sset %s=%s, now and in %s\n", indent, name, value,
-            host_path (ACKS_OPTIONS));
+    printf ("%sset %s=%s, now and in %s%s\n", indent, name, value,
+            host_path (ACKS_OPTIONS),
+            has_initramfs () ? ", and run update-initramfs -u" : "");
   else if (is_kind (change, "nfs"))
     printf ("%sturn NFSv4.2 off, which no client uses now; a mount with "
             "vers=4.2 then fails\n",
@@ -99,10 +104,17 @@ setup_show_closings (const struct setup_job *job, enum tl_setup_step step)
 }
 
 static void
-set_parameter (const struct setup_job *job, const char *name, const char *value)
+update_initramfs (const struct setup_job *job)
 {
-  if (setup_exists (host_path (INITRAMFS_HOOK)))
-    setup_do (job, WORDS ("update-initramfs", "-u"));
+  if (has_initramfs () &&
+      setup_run (job, WORDS ("update-initramfs", "-u")) != 0)
+    puts ("Warning: update-initramfs -u has failed; run it before the next "
+          "boot.");
+}
+
+static void
+set_parameter (const char *name, const char *value)
+{
   if (!serve_write (host_path (ACKS_PARAMETERS "%s", name), "%s\n", value))
     GIVE_UP (TL_FAILED, "cannot set %s: %m", name);
 }
@@ -119,17 +131,19 @@ set_option (const struct setup_job *job, const char *name, const char *value)
             name, value);
   mkdir (host_path ("/etc/modprobe.d"), 0755);
   setup_write (host_path (ACKS_OPTIONS), text, true);
-  set_parameter (job, name, value);
+  update_initramfs (job);
+  set_parameter (name, value);
 }
 
 /* Before the handover, that restart is still to come. */
 static void
 end_v42 (const struct setup_job *job)
 {
+  const char *state = job->parameters.config.serve_nfs;
   char unit[128];
 
-  setup_write (host_path ("%s/" SERVE_NO_V42, job->parameters.config.serve_nfs),
-               "", true);
+  mkdir (host_path ("%s", state), 0700); /* as the server's first start would */
+  setup_write (host_path ("%s/" SERVE_NO_V42, state), "", true);
   snprintf (unit, sizeof unit, "twinlog-nfs@%s", job->volume);
   if (!job->facts.pending)
     setup_do (job, WORDS ("systemctl", "try-restart", unit));
@@ -175,8 +189,10 @@ make_changes (const struct setup_job *job, const char *kind)
 
     if (!now.changes)
       now = find (job);
-    if (!has (now.changes, change))
+    if (!has (now.changes, change)) {
+      show ("No longer to be done: ", change);
       continue;
+    }
     show ("+ ", change);
     if (is_kind (change, "option"))
       set_option (job, name, value);
@@ -231,6 +247,7 @@ setup_undo_options (const struct setup_job *job)
   if (!setup_exists (host_path (ACKS_OPTIONS)))
     return;
   printf ("+ delete %s\n", host_path (ACKS_OPTIONS));
+  set_parameter (ACKS_FALLOCATE, ACKS_FALLOCATE_DEFAULT);
   setup_delete (host_path (ACKS_OPTIONS), "{.setup,}");
-  set_parameter (job, ACKS_FALLOCATE, ACKS_FALLOCATE_DEFAULT);
+  update_initramfs (job);
 }

@@ -32,7 +32,7 @@ def has_datasets(machine, datasets):
             link.parent.mkdir(parents=True, exist_ok=True)
             link.unlink(missing_ok=True)
             link.symlink_to(machine.write(f'dev/zd{local["zd"]}', ''))
-        else:
+        elif 'locked' not in local:
             mounts.append('{0} /{0} zfs rw 0 0\n'.format(
                 name.replace(' ', r'\040')))
     machine.write('properties', json.dumps(datasets))
@@ -221,16 +221,17 @@ def test_attributes():
         'tank/data': {}, 'tank/data/heir': {}, 'tank/local': {}, 'tank/iso': {},
         'tank/own': {'xattr': 'sa', 'sync': 'standard'},
         'tank/replica': {'readonly': 'on'}, 'tank/none': {'xattr': 'off'},
-        'tank/home': {}, **{f'tank/home/{n}': {} for n in range(2000)}})
+        'tank/secret': {'locked': 'yes'}, 'tank/home': {},
+        'tank/home/old': {'readonly': 'on'}, **{f'tank/home/{n}': {} for n in range(2000)}})
     a.write('etc/exports', '/tank/iso *(ro)\n' + ''.join(
         f'/tank/{name} *(rw,crossmnt)\n' for name in (
-            'data', 'own', 'replica', 'none',
+            'data', 'own', 'replica', 'none', 'secret',
             *(f'home/{n}' for n in range(2000)))))
     stays = 'run zfs set xattr=dir tank/own', 'run zfs set sync=always tank/own'
-    proposes(site, always('data', 'home'), *stays)
+    proposes(site, always('data', 'secret', 'home'), *stays)
     a.write('sys/module/zfs/version', '2.4.5-1\n')
-    proposes(site, ['xattr=dir tank/data', 'xattr=dir tank/home',
-                    *always('data', 'home')], *stays)
+    proposes(site, ['xattr=dir tank/data', 'xattr=dir tank/secret',
+                    'xattr=dir tank/home', *always('data', 'secret', 'home')], *stays)
     a.write(f'{NFSD}/threads', '8\n')
     a.write(f'{NFSD}/versions', '+3 +4 +4.1 -4.2\n')
     proposes(site, [])
@@ -241,8 +242,8 @@ def test_umask():
     site = fresh.Site()
     a = site.a
     a.write('sys/module/zfs/version', '2.1.11-1\n')
-    has_datasets(a, {'tank/home': {'acltype': 'posix'}, 'tank/data': {},
-                     'tank/local': {'acltype': 'posix'}})
+    has_datasets(a, {'tank/home': {'acltype': 'posix', 'xattr': 'off'},
+                     'tank/data': {}, 'tank/local': {'acltype': 'posix'}})
     a.write('etc/exports', '/tank/home *(rw)\n/tank/data *(rw)\n')
     for name in ('rpc.nfsd', 'rpc.mountd', 'exportfs', 'nfsdcld', 'rpc.statd',
                  'sm-notify', 'rpcbind', 'nfsconf', 'rpc.idmapd'):

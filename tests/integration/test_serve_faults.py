@@ -272,6 +272,24 @@ def add_client(server, name, address, status, seconds, states=(OPEN,)):
     sh(server, f'mv /proc/fs/new {NFSD}/clients/{name}')
 
 
+def test_without_v42():
+    """Setup's file turns that version off, unless nfs.conf or a client has it.
+    """
+    server, mark = prepared(), f'{STATE}/no-nfs-4.2'
+
+    def starts_v42():
+        restart(server)
+        return '-N4.2' not in read(server, '/run/ran').rpartition('rpc.nfsd')[2]
+    start(server)
+    server.write(mark, '')
+    check(not starts_v42(), 'NFSv4.2 is on')
+    server.write('/run/nfs.conf', 'vers4.2 = y\n')
+    check(starts_v42(), 'nfs.conf is ignored')
+    server.write(f'{NFSD}/versions', '+3 +4 +4.1 +4.2\n')
+    add_client(server, 'early', '192.0.2.5', 'confirmed', 0)
+    pair.wait_for(lambda: not server.has(mark), 'the file is deleted', WAIT)
+
+
 def test_expiry():
     """A server that hears only itself expires nobody, and no server expires a
     client that may hold a lock."""
@@ -338,4 +356,4 @@ if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
               test_two_faults, test_two_interfaces, test_private_rpcbind,
               test_only_v4, test_no_needless_stop, test_expiry, test_awaited,
-              test_times, test_slow_stop)
+              test_times, test_without_v42, test_slow_stop)

@@ -106,6 +106,7 @@ serve_clients (const struct serve_config *at_start, bool notify)
     nfs_tickle (&tickles, directory);
     nfs_notify_turn (&notices, config, directory);
     nfs_name_record (config, directory);
+    serve_nfs_keep_v42 (config->nfs);
     if (report_grace (directory, &silent, second == LONG_GRACE) && !settled) {
       nfs_times_settle (directory);
       settled = true;

@@ -103,15 +103,33 @@ const char *serve_nfs_table (const char *name);
 bool serve_nfs_has_v3 (void);
 bool serve_nfs_has_v4 (void);
 
+/* 0 without TCP, or with an unknown name. */
+uint16_t serve_nfs_port (void);
+bool serve_nfs_would_listen (const struct serve_address *address);
+
+/* ---- nfs_v42.c ---- */
+
 /* This file in STATE, the directory of serve-nfs=, turns NFSv4.2 off for both
  * machines at once, unless nfs.conf has that version.  STATE may be NULL.
  */
 #define SERVE_NO_V42 "no-nfs-4.2"
 bool serve_nfs_has_v42 (const char *state);
 
-/* 0 without TCP, or with an unknown name. */
-uint16_t serve_nfs_port (void);
-bool serve_nfs_would_listen (const struct serve_address *address);
+/* In the kernel's server, whoever has started it. */
+enum serve_v42 {
+  SERVE_V42_STOPPED,
+  SERVE_V42_OFF,
+  SERVE_V42_USED,
+  SERVE_V42_UNKNOWN, /* in the grace period, or without 4.1 to replace it */
+  SERVE_V42_UNUSED,
+};
+
+enum serve_v42 serve_nfs_v42_use (void);
+
+/* A mount keeps its version.  So if a client has mounted 4.2 before that file
+ * has taken effect, remove the file.
+ */
+void serve_nfs_keep_v42 (const char *state);
 
 /* ---- check.c ---- */
 

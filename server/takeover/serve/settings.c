@@ -104,16 +104,6 @@ serve_nfs_has_v4 (void)
          strcmp (serve_switch ("nfsd vers4.2", all), "n") != 0;
 }
 
-bool
-serve_nfs_has_v42 (const char *state)
-{
-  bool off =
-      strcmp (serve_switch ("nfsd vers4", "y"), "n") == 0 ||
-      (state && access (host_path ("%s/" SERVE_NO_V42, state), F_OK) == 0);
-
-  return strcmp (serve_switch ("nfsd vers4.2", off ? "n" : "y"), "n") != 0;
-}
-
 uint16_t
 serve_nfs_port (void)
 {

@@ -12,10 +12,6 @@
 #include "serve/exports.h"
 #include "serve/serve.h"
 
-#include <glob.h>
-
-#define NFSD "/proc/fs/nfsd/"
-
 static bool
 has (const struct search *s, const char *dataset, const char *property,
      const char *value)
@@ -24,19 +20,18 @@ has (const struct search *s, const char *dataset, const char *property,
 }
 
 static bool
-takes_attributes (const struct search *s, const char *dataset)
+is_writable (const struct search *s, const char *dataset)
 {
   return has (s, dataset, "type", "filesystem") &&
-         !has (s, dataset, "xattr", "off") &&
          !has (s, dataset, "readonly", "on");
 }
 
+/* xattr=off does not turn them off. */
 static bool
 takes_acls (const struct search *s, const char *dataset)
 {
-  return takes_attributes (s, dataset) &&
-         (has (s, dataset, "acltype", "posix") ||
-          has (s, dataset, "acltype", "posixacl"));
+  return is_writable (s, dataset) && (has (s, dataset, "acltype", "posix") ||
+                                      has (s, dataset, "acltype", "posixacl"));
 }
 
 /* xattr=on means dir before OpenZFS 2.3. */
@@ -71,40 +66,6 @@ exported (const struct search *s)
   return acks_file_systems (s, directories);
 }
 
-static bool
-file_has (const char *path, const char *words)
-{
-  char text[PATH_MAX];
-
-  return host_text (path, text, sizeof text) > 0 && strstr (text, words);
-}
-
-static bool
-nfsd_runs (void)
-{
-  char threads[16];
-
-  return host_line (host_path (NFSD "threads"), threads, sizeof threads) &&
-         atoi (threads) > 0;
-}
-
-/* A mount keeps its version, and would fail without it.  Only a server that has
- * ended its grace period knows its clients.
- */
-static bool
-is_v42_unused (void)
-{
-  AUTO (globfree) glob_t clients = {};
-  bool unused = nfsd_runs () &&
-                file_has (host_path (NFSD "versions"), "+4.1") &&
-                file_has (host_path (NFSD "v4_end_grace"), "Y");
-
-  glob (host_path (NFSD "clients/*/info"), 0, NULL, &clients);
-  for (size_t i = 0; unused && i < clients.gl_pathc; i++)
-    unused = !file_has (clients.gl_pathv[i], "\nminor version: 2\n");
-  return unused;
-}
-
 /* With ACLs, NFSv4.2 leaves the umask to ZFS, which applies it after it has
  * logged the mode (zpl_init_acl).  Will that version be served?
  */
@@ -114,9 +75,10 @@ keeps_v42 (const struct search *s, json_t *exported)
   json_t *value;
   const char *name;
   char loss[POOL_NAME_SIZE + 96];
+  enum serve_v42 use = serve_nfs_v42_use ();
 
-  if (nfsd_runs () ? !file_has (host_path (NFSD "versions"), "+4.2")
-                   : !serve_nfs_has_v42 (s->nfs_state))
+  if (use == SERVE_V42_OFF ||
+      (use == SERVE_V42_STOPPED && !serve_nfs_has_v42 (s->nfs_state)))
     return false;
   json_object_foreach (exported, name, value) {
     bool is_setups;
@@ -127,7 +89,7 @@ keeps_v42 (const struct search *s, json_t *exported)
         s->has_setup && s->nfs_state && !serve_setting ("nfsd vers4.2", "")[0];
     snprintf (loss, sizeof loss,
               "files that NFSv4.2 creates in %s can lose their umask", name);
-    if (is_setups && is_v42_unused ()) {
+    if (is_setups && use == SERVE_V42_UNUSED) {
       json_array_append_new (
           s->found->changes,
           json_pack ("[s, s, s, s, s]", "nfs", "4.2", "off", loss, name));
@@ -172,7 +134,7 @@ acks_of_attributes (const struct search *s, const json_t *samba)
     bool acls = takes_acls (s, name);
     json_auto_t *loss = NULL;
 
-    if (!takes_attributes (s, name) ||
+    if (!is_writable (s, name) || (!acls && has (s, name, "xattr", "off")) ||
         !(json_object_get (samba, name) ||
           (json_object_get (nfs, name) && (acls || v42))))
       continue;

@@ -78,7 +78,8 @@ list (const struct search *s, const char *pool, int64_t limit)
   struct zfs_query query = {
       .dataset = pool,
       .columns = "name,property,value,source",
-      .properties = "type,sync,sharenfs,sharesmb,acltype,xattr,readonly",
+      .properties = "type,sync,sharenfs,sharesmb,acltype,xattr,readonly,"
+                    "canmount,mountpoint",
       .limit = limit > 0 ? limit : 1};
   AUTO (zfs_table_clear) struct zfs_table table = zfs_table_read (&query, 4);
 
@@ -92,6 +93,23 @@ list (const struct search *s, const char *pool, int64_t limit)
       add_zvol (s, row[0]);
   }
   return table.status == 0;
+}
+
+/* A locked dataset must not pass for its parent. */
+static void
+add_unmounted (const struct search *s)
+{
+  json_t *value;
+  const char *name;
+
+  json_object_update (s->points, require_mounts ());
+  json_object_foreach (s->datasets, name, value) {
+    const char *point = acks_value (s, name, "mountpoint");
+
+    if (point[0] == '/' && !json_object_get (s->points, point) &&
+        strcmp (acks_value (s, name, "canmount"), "on") == 0)
+      json_object_set_new_nocheck (s->points, point, json_string (name));
+  }
 }
 
 /* The partition zd16p1 belongs to zd16. */
@@ -110,9 +128,15 @@ acks_zvol_of (const struct search *s, const char *path)
 const char *
 acks_file_system_of (const struct search *s, const char *path)
 {
-  const char *dataset = require_mount_of (path);
+  const char *dataset = require_mount_in (s->points, path);
 
   return json_object_get (s->datasets, dataset) ? dataset : NULL;
+}
+
+const char *
+acks_state_dataset (const struct search *s)
+{
+  return (s->nfs_state ? acks_file_system_of (s, s->nfs_state) : NULL) ?: "";
 }
 
 static bool
@@ -139,7 +163,7 @@ acks_file_systems (const struct search *s, json_t *directories)
       json_object_set_nocheck (crossed, realpath (path, real) ?: path, value);
   }
   if (json_object_size (crossed) > 0)
-    json_object_foreach (require_mounts (), path, value)
+    json_object_foreach (s->points, path, value)
       if (json_object_get (s->datasets, json_string_value (value) ?: "") &&
           is_below_any (path, crossed))
         json_object_set_new (found, json_string_value (value), json_true ());
@@ -201,8 +225,7 @@ name_disabled (const struct search *s, const char *origin, const json_t *heirs,
 static void
 find_disabled (const struct search *s)
 {
-  const char *state =
-      s->nfs_state ? acks_file_system_of (s, s->nfs_state) : NULL;
+  const char *state = acks_state_dataset (s);
   json_t *origins = json_object (), *value;
   const char *name;
 
@@ -219,7 +242,7 @@ find_disabled (const struct search *s)
   }
   json_object_foreach (origins, name, value)
     name_disabled (s, name, value,
-                   state && strcmp (acks_origin (s, state, "sync"), name) == 0);
+                   strcmp (acks_origin (s, state, "sync"), name) == 0);
   json_decref (origins);
 }
 
@@ -231,7 +254,7 @@ acks_find (const struct tl_node_config *config, const json_t *pools,
            int64_t limit)
 {
   json_auto_t *datasets = json_object (), *zvols = json_object ();
-  json_auto_t *always = json_object (), *samba = NULL;
+  json_auto_t *always = json_object (), *points = json_object (), *samba = NULL;
   struct acks found = {.changes = json_array (),
                        .lines = json_array (),
                        .served = json_array (),
@@ -241,6 +264,7 @@ acks_find (const struct tl_node_config *config, const json_t *pools,
                      .nfs_state = config ? config->serve_nfs : NULL,
                      .datasets = datasets,
                      .zvols = zvols,
+                     .points = points,
                      .always = always};
   int64_t end = clock_milliseconds () + limit;
 
@@ -254,6 +278,7 @@ acks_find (const struct tl_node_config *config, const json_t *pools,
       found.listed = false;
     }
   if (json_object_size (s.datasets) > 0) {
+    add_unmounted (&s);
     find_disabled (&s);
     acks_of_nfs (&s);
     samba = acks_of_samba (&s);

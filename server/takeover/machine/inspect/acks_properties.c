@@ -15,13 +15,14 @@ parent_length (const char *dataset)
   return slash ? (size_t)(slash - dataset) : 0;
 }
 
-/* Add each parent of many children, if none would get PROPERTY needlessly. */
+/* Add each parent of many children, unless PROPERTY would slow one needlessly.
+ */
 static void
 add_parents (const struct search *s, const char *property, json_t *losses)
 {
   json_auto_t *needy = json_object (), *spared = json_object ();
   json_t *value;
-  const char *name;
+  const char *name, *state = acks_state_dataset (s);
 
   json_object_foreach (s->datasets, name, value) {
     json_t *loss = json_object_get (losses, name);
@@ -33,7 +34,8 @@ add_parents (const struct search *s, const char *property, json_t *losses)
       json_object_setn_new (needy, name, length, json_array ());
     if (loss)
       json_array_append (json_object_getn (needy, name, length), loss);
-    else
+    else if (strcmp (name, state) != 0 &&
+             strcmp (acks_value (s, name, "readonly"), "on") != 0)
       json_object_setn_new (spared, name, length, json_true ());
   }
   json_object_foreach (needy, name, value)

@@ -19,6 +19,7 @@ struct search {
   const char *nfs_state; /* serve-nfs=, or NULL */
   json_t *datasets; /* by name, parents first: {PROPERTY: [VALUE, SOURCE]} */
   json_t *zvols;    /* the name for each path of a zvol's device */
+  json_t *points;   /* as require_mounts, once all datasets are mounted */
   json_t *always;   /* the loss of each dataset that needs sync=always */
 };
 
@@ -38,6 +39,9 @@ const char *acks_origin (const struct search *s, const char *dataset,
 /* Has nobody set PROPERTY, on DATASET or above it? */
 bool acks_is_default (const struct search *s, const char *dataset,
                       const char *property);
+
+/* The file system of serve-nfs=, or an empty text. */
+const char *acks_state_dataset (const struct search *s);
 
 /* The zvol that has the device PATH, or the file system that has the file PATH.
  * NULL if it is not of the pools.

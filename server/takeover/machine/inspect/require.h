@@ -60,6 +60,7 @@ json_t *require_mounts (void);
 
 /* The dataset that has PATH; empty for another file system. */
 const char *require_mount_of (const char *path);
+const char *require_mount_in (const json_t *points, const char *path);
 
 /* The same, but NULL unless it is a dataset of the pools. */
 const char *require_dataset_of (const struct subject *m, const char *path);

@@ -56,17 +56,23 @@ require_mounts (void)
 }
 
 const char *
-require_mount_of (const char *path)
+require_mount_in (const json_t *points, const char *path)
 {
   char real[PATH_MAX], *slash;
   const json_t *mount;
 
   if (!realpath (path, real))
     snprintf (real, sizeof real, "%s", path);
-  while (!(mount = json_object_get (require_mounts (), real)) &&
+  while (!(mount = json_object_get (points, real)) &&
          (slash = strrchr (real, '/')))
     *slash = '\0';
   return json_string_value (mount) ?: "";
+}
+
+const char *
+require_mount_of (const char *path)
+{
+  return require_mount_in (require_mounts (), path);
 }
 
 const char *
