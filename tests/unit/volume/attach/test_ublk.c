@@ -19,8 +19,11 @@ START_TEST (releases)
       {"6.12.122+deb12-amd64", true},
       {"6.13.12", false},
       {"6.14.0-37-generic", false},
-      {"6.15.0", true},
-      {"6.18.5+deb13-amd64", true},
+      {"6.17.0-1015-azure", false},
+      {"6.18.4-arch1-1", false},
+      {"6.18.5+deb13-amd64", false},
+      {"6.18.6", true},
+      {"6.18.12+deb13-amd64", true},
       {"7.0.1", true},
   };
 
