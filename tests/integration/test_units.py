@@ -175,6 +175,15 @@ def test_stop_outlasts_move():
                'kill', 'after a timeout')
 
 
+def test_isolate():
+    """`init 3` stops each unit that multi-user.target does not want."""
+    wanted = {'twinlog@.service', 'twinlog-pools@.service',
+              'twinlog-failover@.socket'}
+    for unit in {name for name in os.listdir(UNITS) if '@' in name} - wanted:
+        with open(os.path.join(UNITS, unit)) as file:
+            pair.check('IgnoreOnIsolate=yes\n' in list(file), f'{unit} stays')
+
+
 def test_agent_exits():
     """The pools leave only if the agent is stopped, not if it has exited."""
     pair.equal(setting('twinlog-pools@.service', 'Restart'), 'always', 'policy')
@@ -274,5 +283,5 @@ def test_disks_stay():
 
 if __name__ == '__main__':
     pair.main(test_reboot, test_not_exported, test_busy, test_late_switchover,
-              test_dry_run, test_units, test_stop_outlasts_move,
+              test_dry_run, test_units, test_stop_outlasts_move, test_isolate,
               test_agent_exits, test_servers_after_pools, test_disks_stay)
