@@ -1,5 +1,5 @@
-/* The time that a scrub or resilver takes of each transaction group: rule Z4 of
- * twinlog-agent(7).
+/* The time that a scrub, resilver or destroy takes of each transaction group:
+ * rule Z4 of twinlog-agent(7).
  *
  * A process that needs the low values holds a shared lock on RECORD, and the
  * site's values return under the exclusive lock.  Only a value above LOW is
@@ -18,7 +18,7 @@
 #define LOW 100         /* milliseconds */
 #define LOCK_LIMIT 1000 /* milliseconds */
 
-static const char *const scans[] = {"resilver", "scrub"};
+static const char *const scans[] = {"resilver", "scrub", "free"};
 #define SCANS countof (scans)
 
 /* 0 without ZFS. */
@@ -80,7 +80,7 @@ scan_time_lower (void)
 {
   struct run guard = {
       .argv = WORDS ("guard"), .function = start_guard, .limit = PATIENCE};
-  int lock = here.options.dry_run || get (0) + get (1) == 0
+  int lock = here.options.dry_run || get (0) + get (1) + get (2) == 0
                  ? -1
                  : lock_within (open_record (O_CREAT), LOCK_SH, LOCK_LIMIT);
   bool guarded = false;

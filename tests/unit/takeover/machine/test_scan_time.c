@@ -5,6 +5,7 @@
 #include "unit.h"
 
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -12,6 +13,7 @@
 #define PARAMETERS "sys/module/zfs/parameters"
 #define RESILVER PARAMETERS "/zfs_resilver_min_time_ms"
 #define SCRUB PARAMETERS "/zfs_scrub_min_time_ms"
+#define FREE PARAMETERS "/zfs_free_min_time_ms"
 #define RECORD "run/twinlog.scan"
 #define SITE "3000 1000"
 #define LOW "100 100"
@@ -28,6 +30,7 @@ begin (void)
   unlink (unit_path (RECORD));
   unit_file (RESILVER, "3000\n");
   unit_file (SCRUB, "1000\n");
+  unit_file (FREE, "500\n");
   unit_file ("zpool", "#!/bin/sh\ncd \"$TWINLOG_SYSROOT\"\n"
                       "printf '%s %s' $(cat " RESILVER " " SCRUB ")\n");
   chmod (unit_path ("zpool"), 0700);
@@ -119,6 +122,24 @@ START_TEST (overlap_and_kill)
 }
 END_TEST
 
+START_TEST (destroy)
+{
+  char value[16];
+  int lock;
+
+  begin ();
+  lock = scan_time_lower ();
+  host_line (unit_path (FREE), value, sizeof value);
+  ck_assert_str_eq (value, "100");
+  scan_time_restore (lock);
+  machine_unlock (
+      lock_within (open (unit_path (RECORD), O_RDWR), LOCK_EX, 10000));
+  await_values (SITE);
+  host_line (unit_path (FREE), value, sizeof value);
+  ck_assert_str_eq (value, "500");
+}
+END_TEST
+
 /* The state after the guard was killed too. */
 START_TEST (next_turn)
 {
@@ -189,5 +210,5 @@ START_TEST (dry_run)
 }
 END_TEST
 
-UNIT_MAIN ("scan-time", export_and_logs, overlap_and_kill, next_turn,
+UNIT_MAIN ("scan-time", export_and_logs, overlap_and_kill, destroy, next_turn,
            administrator, full_run, dry_run)
