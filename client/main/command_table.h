@@ -76,8 +76,7 @@ extern const struct command daily_commands[]; /* the first group */
   {OPTION_SOCKET,                                                              \
    .help = "the NBD socket (default: the node's built-in NBD server)"}
 #define DEVICE_OPTION                                                          \
-  {OPTION_DEVICE,                                                              \
-   .help = "/dev/nbdN or /dev/ublkbN (default: the first free device)"}
+  {OPTION_DEVICE, .help = "/dev/nbdN or /dev/ublkbN (default: a free device)"}
 
 /* "IMPORTS AND EXPORTS" in twinlog(1). */
 #define IMPORT_OPTIONS                                                         \

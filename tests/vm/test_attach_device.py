@@ -12,8 +12,10 @@ from lib.vm.attached import (agent, attach_again_beside_udev, clients,
                              create_kept_pair, kernel_is_quiet, kill_node,
                              log_of, start_log, write_block)
 from lib.vm.machines import Lab
-from lib.vm.storage import (NAME, NBDKIT_SOCKET, SOCKET, VOLUME, attach, detach,
-                            twinlog)
+from lib.vm.storage import (INDEX, NAME, NBDKIT_SOCKET, SOCKET, VOLUME, attach,
+                            detach, twinlog)
+
+DISK = f'nbd{INDEX}'
 
 
 def queue(machine, index, key):
@@ -31,7 +33,7 @@ def flushes_nothing(machine, index):
     equal(counters['flushes'], 0, 'flushes')
 
 
-def is_gone(machine, index=0):
+def is_gone(machine, index=INDEX):
     equal(machine.text(f'cat /sys/block/nbd{index}/size'), '0', 'size')
     machine.run(f'! test -e {NAME}')
     machine.run(f'! test -e /run/twinlog/{VOLUME}.attach')
@@ -98,6 +100,24 @@ def check_detach(machine):
     twinlog(machine, 'detach --device /dev/nbd3', REFUSED)
 
 
+def check_index(machine):
+    """A script's cleanup misses the device, and an index in use is skipped."""
+    attach(machine)
+    equal(machine.text(f'readlink -f {NAME}'), f'/dev/{DISK}', NAME)
+    machine.run('nbd-client -d /dev/nbd0')
+    write_block(machine)
+    twinlog(machine, f'detach --device /dev/{DISK}')
+    is_gone(machine)
+    machine.run('nbdkit --unix /tmp/other.sock memory 1M &&'
+                ' nbd-client -unix /tmp/other.sock /dev/nbd900 &&'
+                ' nbd-client -d /dev/nbd900 && udevadm settle &&'
+                f' nbd-client -unix /tmp/other.sock /dev/{DISK}')
+    contains(attach(machine), [f'/dev/nbd{INDEX + 1}'], 'beside another user')
+    write_block(machine)
+    detach(machine)
+    machine.run(f'nbd-client -d /dev/{DISK}')
+
+
 def check_foreground(machine):
     """As the unit has it: one that is killed is started again."""
     for log in ('/var/log/first', '/var/log/second'):
@@ -118,16 +138,16 @@ def check_dead(machine):
     it for attached.  Without udev, whose names come and go by themselves."""
     machine.run('udevadm control --exit; rm -f /run/udev/control')
     attach(machine)
-    hold(machine, 0)
+    hold(machine, INDEX)
     contains(detach(machine, '--disconnect', TIMED_OUT), ['last user'],
              'detach --disconnect of an open device')
     machine.run(f'! test -L {NAME}')
     machine.run(f'! test -e /run/twinlog/{VOLUME}.attach')
     contains(attach(machine, expect=REFUSED),
-             ['/dev/nbd0', 'disconnected', 'last user'],
+             [f'/dev/{DISK}', 'disconnected', 'last user'],
              'attach beside a dead device')
     let_go(machine)
-    machine.wait('! test -e /sys/block/nbd0/backend')
+    machine.wait(f'! test -e /sys/block/{DISK}/backend')
     is_gone(machine)
     attach(machine)
     write_block(machine)
@@ -140,10 +160,7 @@ def test_device():
     check_lock(lab.a)
     check_detach(lab.a)
     kernel_is_quiet(lab.a)
-    attach(lab.a)
-    equal(lab.a.text(f'readlink -f {NAME}'), '/dev/nbd0', NAME)
-    twinlog(lab.a, 'detach --device /dev/nbd0')
-    is_gone(lab.a)
+    check_index(lab.a)
     attach_again_beside_udev(lab.a, '/dev/nbd2')
     check_foreground(lab.a)
     check_dead(lab.a)
@@ -156,7 +173,7 @@ def test_nbdkit_socket():
     parameters = create_kept_pair(lab)
     for options in (f'--socket {NBDKIT_SOCKET}', ''):
         attach(lab.a, options)
-        equal(queue(lab.a, 0, 'nr_requests'), '16', 'requests')
+        equal(queue(lab.a, INDEX, 'nr_requests'), '16', 'requests')
         write_block(lab.a)
         detach(lab.a)
         kill_node(lab.a)
@@ -189,7 +206,7 @@ def test_refusals():
     contains(attach(lab.a, expect=REFUSED), ['another NBD client'],
              'two that write at once')
     lab.a.run('nbd-client -d /dev/nbd0')
-    is_gone(lab.a)
+    is_gone(lab.a, 0)
     attach(lab.a)
     detach(lab.a)
     lab.a.run('kill -9 $(pidof nbdkit)')
@@ -205,7 +222,7 @@ def test_agent_dies():
     first = agent(lab.a)
     lab.a.run(f'kill -9 {first}')
     write_block(lab.a)
-    contains(attach(lab.a), ['/dev/nbd0'], 'attach for a new agent')
+    contains(attach(lab.a), [f'/dev/{DISK}'], 'attach for a new agent')
     check(agent(lab.a) != first, 'the agent that was killed is still named')
     write_block(lab.a)
     kill_node(lab.a)
@@ -241,10 +258,10 @@ def test_agent_dies():
     storage.await_pair(lab.b)
     twinlog(lab.b, f'switchover {VOLUME}')
     storage.await_pair(lab.a)
-    contains(attach(lab.a, expect=REFUSED), ['/dev/nbd0', 'detach'],
+    contains(attach(lab.a, expect=REFUSED), [f'/dev/{DISK}', 'detach'],
              'attach of a device that missed a primary')
     lab.a.run(f'nbd-client -unix {SOCKET} /dev/nbd1')
-    contains(attach(lab.a, expect=REFUSED), ['/dev/nbd0', 'detach'],
+    contains(attach(lab.a, expect=REFUSED), [f'/dev/{DISK}', 'detach'],
              'the same beside a client that is connected')
     lab.a.run('nbd-client -d /dev/nbd1')
     detach(lab.a)
@@ -262,13 +279,13 @@ def test_role_lost():
     twinlog(lab.a, f'switchover {VOLUME} --disconnect')
     wait_for(lambda: any('given up' in line for line in log_of(lab.a)),
              'the agent gives up', 30, 0.2)
-    lab.a.wait('test $(cat /sys/block/nbd0/size) = 0')
+    lab.a.wait(f'test $(cat /sys/block/{DISK}/size) = 0')
     attach(lab.b)
     write_block(lab.b)
     detach(lab.b)
     twinlog(lab.b, f'switchover {VOLUME}')
     storage.await_pair(lab.a)
-    equal(lab.a.text('cat /sys/block/nbd0/size'), '0', 'size')
+    equal(lab.a.text(f'cat /sys/block/{DISK}/size'), '0', 'size')
     attach(lab.a)
     write_block(lab.a)
 

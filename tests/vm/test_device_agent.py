@@ -40,7 +40,7 @@ def test_actions():
         equal(result.status, expect, f'{line}: {result.output}')
         return result.output.decode()
 
-    for driver, device in (('nbd', 'nbd0'), ('auto', 'ublkb0')):
+    for driver, device in (('nbd', f'nbd{storage.INDEX}'), ('auto', 'ublkb0')):
         monitor, stop = command('monitor', driver), command('stop', driver)
         act(monitor, NOT_RUNNING)
         for _ in range(2):

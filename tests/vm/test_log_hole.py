@@ -139,7 +139,7 @@ def test_refused():
             machine.wait('! twinlog status | grep refused &&'
                          ' ! test -e /sys/block/nbd0/pid')
         storage.attach(machine)
-        machine.run(read)
+        machine.run(read.replace(storage.DEVICE, storage.NAME))
         storage.detach(machine)
         kill_node(machine)
 

@@ -113,8 +113,8 @@ def new_service(tool):
     for machine in site.nodes:
         contains(machine.text('twinlog check /etc/twinlog/slog0.conf'),
                  ['# Pacemaker manages this volume.'], 'twinlog check')
-    driver = 'ublkb' if UBLK else 'nbd'
-    equal(a.text(f'readlink -f {storage.NAME}'), f'/dev/{driver}0', 'device')
+    device = 'ublkb0' if UBLK else f'nbd{storage.INDEX}'
+    equal(a.text(f'readlink -f {storage.NAME}'), f'/dev/{device}', 'device')
     return takeover.Service(site)
 
 

@@ -95,8 +95,8 @@ def check_device(machine):
              .output.decode(), ['in use'], 'detach of an open device')
     detach(machine)
     is_gone(machine)
-    for options, device in (('--driver nbd', 'nbd0'),
-                            (f'--socket {NBDKIT_SOCKET}', 'nbd0'),
+    for options, device in (('--driver nbd', f'nbd{storage.INDEX}'),
+                            (f'--socket {NBDKIT_SOCKET}', f'nbd{storage.INDEX}'),
                             ('--device /dev/ublkb5', 'ublkb5')):
         contains(attach(machine, options), [f'/dev/{device}'], options)
         machine.run(f'cmp -n {2 * MIB} /tmp/data {NAME}')

@@ -81,7 +81,7 @@ def add_log(machine, pool, client, log):
 def connected(machine, client, log=12):
     """The volume has a log with this ashift, or none."""
     if client == 'attach':
-        storage.attach(machine)
+        storage.attach(machine, f'--device {DEVICE}')
     else:
         machine.run(f'nbd-client -unix {SOCKET} {DEVICE}')
     equal(int(machine.text(f'blockdev --getss {DEVICE}')),
@@ -144,7 +144,7 @@ def test_manual():
     with connected(machine, 'attach'):
         check_table(machine)
     check_sectors(machine)
-    storage.attach(machine)
+    storage.attach(machine, f'--device {DEVICE}')
     check_missing_log(machine)
 
 

@@ -8,6 +8,14 @@
 #include <stdcountof.h>
 #include <stdio.h>
 
+/* Scripts name the first devices, and disconnect them without a look; the
+ * kernel checks no owner.  It creates the device of a higher index on demand,
+ * up to 4095 with the largest max_part (nbd_genl_connect), and keeps it after a
+ * disconnect.
+ */
+#define FIRST_INDEX 1000
+#define LAST_INDEX 4095
+
 static int
 fail (int code, const char *what, char *error, size_t error_size)
 {
@@ -124,20 +132,8 @@ send_message (struct kernel *kernel, struct nl_msg *message, int code)
 }
 
 static int
-take_index (struct nl_msg *message, void *opaque)
-{
-  struct nlattr *attributes[NBD_ATTR_MAX + 1];
-  int *index = opaque;
-
-  if (genlmsg_parse (nlmsg_hdr (message), 0, attributes, NBD_ATTR_MAX, NULL) ==
-          0 &&
-      attributes[NBD_ATTR_INDEX])
-    *index = (int)nla_get_u32 (attributes[NBD_ATTR_INDEX]);
-  return NL_OK;
-}
-
-static int
-put_device (struct nl_msg *message, const struct kernel_device *device)
+put_device (struct nl_msg *message, const struct kernel_device *device,
+            int index)
 {
   const struct {
     int attribute;
@@ -150,10 +146,8 @@ put_device (struct nl_msg *message, const struct kernel_device *device)
       {NBD_ATTR_TIMEOUT, device->request_timeout},
       {NBD_ATTR_DEAD_CONN_TIMEOUT, device->reconnect},
   };
-  int code = 0;
+  int code = nla_put_u32 (message, NBD_ATTR_INDEX, (uint32_t)index);
 
-  if (device->index != KERNEL_ANY_DEVICE)
-    code = nla_put_u32 (message, NBD_ATTR_INDEX, (uint32_t)device->index);
   for (size_t i = 0; i < countof (numbers) && code >= 0; i++)
     code = nla_put_u64 (message, numbers[i].attribute, numbers[i].value);
   if (code >= 0)
@@ -164,37 +158,38 @@ put_device (struct nl_msg *message, const struct kernel_device *device)
   return code;
 }
 
+static int
+connect_index (struct kernel *kernel, const struct kernel_device *device,
+               int index, char *error, size_t error_size)
+{
+  struct nl_msg *message = new_message (kernel, NBD_CMD_CONNECT);
+  char what[64];
+  int code = -NLE_NOMEM;
+
+  if (message)
+    code = send_message (kernel, message, put_device (message, device, index));
+  if (code == -NLE_BUSY) {
+    snprintf (error, error_size,
+              "/dev/nbd%d is in use: name a free one, or leave --device out",
+              index);
+    return TL_REFUSED;
+  }
+  snprintf (what, sizeof what, "cannot connect /dev/nbd%d", index);
+  return code < 0 ? fail (code, what, error, error_size) : TL_DONE;
+}
+
 int
 kernel_connect (struct kernel *kernel, const struct kernel_device *device,
                 int *index, char *error, size_t error_size)
 {
-  struct nl_msg *message = new_message (kernel, NBD_CMD_CONNECT);
-  char what[64] = "cannot connect a device";
-  int code;
+  bool any = device->index == KERNEL_ANY_DEVICE;
 
-  if (!message)
-    return fail (-NLE_NOMEM, what, error, error_size);
-  *index = device->index;
-  if (device->index != KERNEL_ANY_DEVICE)
-    snprintf (what, sizeof what, "cannot connect /dev/nbd%d", device->index);
-  nl_socket_modify_cb (kernel->requests, NL_CB_VALID, NL_CB_CUSTOM, take_index,
-                       index);
-  code = send_message (kernel, message, put_device (message, device));
-  nl_socket_modify_cb (kernel->requests, NL_CB_VALID, NL_CB_DEFAULT, NULL,
-                       NULL);
-  if (code == -NLE_BUSY) {
-    snprintf (error, error_size,
-              "/dev/nbd%d is in use: name a free one, or leave --device out",
-              device->index);
-    return TL_REFUSED;
+  for (*index = any ? FIRST_INDEX : device->index;; ++*index) {
+    int status = connect_index (kernel, device, *index, error, error_size);
+
+    if (status != TL_REFUSED || !any || *index == LAST_INDEX)
+      return status;
   }
-  if (code < 0)
-    return fail (code, what, error, error_size);
-  if (*index < 0) {
-    snprintf (error, error_size, "the kernel did not say which device it took");
-    return TL_FAILED;
-  }
-  return TL_DONE;
 }
 
 int
@@ -251,11 +246,13 @@ static int
 take_event (struct nl_msg *message, void *opaque)
 {
   struct event_search *search = opaque;
-  int index = -1;
+  struct nlmsghdr *header = nlmsg_hdr (message);
+  struct nlattr *attributes[NBD_ATTR_MAX + 1];
 
-  take_index (message, &index);
-  if (genlmsg_hdr (nlmsg_hdr (message))->cmd == NBD_CMD_LINK_DEAD &&
-      index == search->index)
+  if (genlmsg_hdr (header)->cmd == NBD_CMD_LINK_DEAD &&
+      genlmsg_parse (header, 0, attributes, NBD_ATTR_MAX, NULL) == 0 &&
+      attributes[NBD_ATTR_INDEX] &&
+      (int)nla_get_u32 (attributes[NBD_ATTR_INDEX]) == search->index)
     search->found = true;
   return NL_OK;
 }

@@ -15,7 +15,8 @@ from lib.vm.machines import SLOW
 VOLUME = 'slog0'
 SOCKET = f'/run/twinlog/{VOLUME}.nbd'          # of the node
 NBDKIT_SOCKET = f'/run/twinlog/{VOLUME}.sock'  # of nbdkit
-DEVICE = '/dev/nbd0'  # the first one that is free
+DEVICE = '/dev/nbd0'  # for nbd-client
+INDEX = 1000  # of the NBD device that `twinlog attach` takes
 NAME = f'/dev/disk/by-id/twinlog-{VOLUME}'
 SEARCH = f'/dev/vda1 {NAME}'  # where the devices of the pool are
 DATA = '/tank/data'
