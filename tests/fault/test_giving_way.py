@@ -186,6 +186,12 @@ def test_stopped_unit():
 
 def test_holder():
     a = Site(deadline=5, watch_link='eth0').start().a
+    # One stands for the device, which the stand-in does not attach.
+    connections = [a.node.connect() for _ in range(2)]
+    contains(a.run('move', expect=FAILED),
+             ['another NBD client', 'Nothing was changed'], 'move')
+    for connection in connections:
+        connection.shutdown()
     hold(a)
     contains(a.run('move', expect=FAILED),
              ['process 812 (bash) uses /tank', 'Nothing was changed'], 'move')

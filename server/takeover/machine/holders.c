@@ -3,6 +3,7 @@
  * NFS may hang, so only the kernel's names and numbers for it are used.
  */
 #include "machine/here.h"
+#include "attach/device.h"
 #include "file/mounts.h"
 #include "serve/units.h"
 #include "lib/cleanup.h"
@@ -32,8 +33,8 @@ struct mounts {
 struct search {
   const char *pool;
   struct mounts mounts;
-  json_t *zvols; /* the name of each /dev/zdN */
-  json_t *found; /* a clause for each holder */
+  json_t *devices; /* what each /dev/zdN or device of the log is */
+  json_t *found;   /* a clause for each holder */
   struct stopped_units stopped;
 };
 
@@ -133,7 +134,7 @@ is_pool_mount (struct mounts all, unsigned long id)
 static void
 find_zvols (struct search *s)
 {
-  char top[PATH_MAX], target[PATH_MAX], node[WHO];
+  char top[PATH_MAX], target[PATH_MAX], node[WHO], what[WHO];
   const FTSENT *entry;
   FTS *tree;
 
@@ -144,16 +145,36 @@ find_zvols (struct search *s)
       const char *name = entry->fts_path + strlen (top) - strlen (s->pool);
 
       say (node, "/dev/%s", basename (target));
-      json_object_set_new_nocheck (s->zvols, node, json_string_nocheck (name));
+      say (what, "the zvol %s", name);
+      json_object_set_new_nocheck (s->devices, node,
+                                   json_string_nocheck (what));
     }
   if (tree)
     fts_close (tree);
 }
 
-static const char *
-zvol_at (const struct search *s, const char *path)
+/* A user of the log's device lets the export succeed, but not the detach. */
+static void
+find_log_device (struct search *s)
 {
-  return string_in (s->zvols, path);
+  char target[PATH_MAX], node[WHO];
+  const char *disk = basename (
+      here.plain_device ? here.log_device : link_of (here.log_device, target));
+  AUTO (globfree) glob_t nodes = {0};
+
+  if (disk[0])
+    glob (host_path ("/dev/%s{,p*}", disk), GLOB_BRACE, NULL, &nodes);
+  for (size_t i = 0; i < nodes.gl_pathc; i++) {
+    say (node, "/dev/%s", basename (nodes.gl_pathv[i]));
+    json_object_set_new (s->devices, node,
+                         json_sprintf ("the log device %s", node));
+  }
+}
+
+static const char *
+device_at (const struct search *s, const char *path)
+{
+  return string_in (s->devices, path);
 }
 
 /* ---- Processes: after true, USE or PATH has the evidence ---- */
@@ -191,8 +212,8 @@ has_open (const struct search *s, struct mounts view, const char *pid,
     char info[256];
     const char *id;
 
-    if (zvol_at (s, link_of (fds.gl_pathv[i], path)))
-      has = say (path, "the zvol %s", zvol_at (s, path));
+    if (device_at (s, link_of (fds.gl_pathv[i], path)))
+      has = say (path, "%s", device_at (s, path));
     else if (is_on_pool (view, path)) {
       host_text (
           host_path ("/proc/%s/fdinfo/%s", pid, basename (fds.gl_pathv[i])),
@@ -242,7 +263,7 @@ search_process (struct search *s, const char *pid, const char *own_space)
        has_open (s, view, pid, path) || has_mapped (view, pid, path)))
     holds = say (use, "(%s) uses %s", comm, path);
   clear_mounts (other);
-  if (!holds ||
+  if (!holds || device_user_is_udev (comm) ||
       host_text (host_path ("/proc/%s/cgroup", pid), groups, sizeof groups) <
           0 ||
       units_may_stop (&s->stopped, comm, groups))
@@ -262,9 +283,9 @@ has_mount (const struct search *s, char who[WHO])
   for (unsigned i = 0; i < s->mounts.n; i++) {
     const struct mounted *m = &s->mounts.at[i];
 
-    if (zvol_at (s, m->source))
-      return say (who, "%s is mounted from the zvol %s", m->point,
-                  zvol_at (s, m->source));
+    if (device_at (s, m->source))
+      return say (who, "%s is mounted from %s", m->point,
+                  device_at (s, m->source));
     if (!m->ours && is_pool_mount (s->mounts, m->parent))
       return say (who, "%s is mounted from %s inside a dataset", m->point,
                   m->source);
@@ -281,14 +302,14 @@ has_stacked (const struct search *s, char who[WHO])
   bool has = false;
 
   host_text (host_path ("/proc/swaps"), swaps, sizeof swaps);
-  json_object_foreach (s->zvols, node, name) {
+  json_object_foreach (s->devices, node, name) {
     AUTO (globfree)
     glob_t above =
         matches (host_path ("/sys/class/block/%s/holders/*", basename (node)));
 
     say (word, "\n%s ", node);
     if (above.gl_pathc || strstr (swaps, word))
-      has = say (who, "%s uses the zvol %s",
+      has = say (who, "%s uses %s",
                  above.gl_pathc ? basename (above.gl_pathv[0]) : "swap",
                  json_string_value (name));
   }
@@ -307,8 +328,8 @@ has_loop (const struct search *s, char who[WHO])
 
     host_line (host_path ("/sys/block/%s/loop/backing_file", name), file,
                sizeof file);
-    if (zvol_at (s, file) || is_on_pool (s->mounts, file))
-      has = say (who, "%s uses %s", name, zvol_at (s, file) ?: file);
+    if (device_at (s, file) || is_on_pool (s->mounts, file))
+      has = say (who, "%s uses %s", name, device_at (s, file) ?: file);
   }
   return has;
 }
@@ -322,9 +343,10 @@ search (struct search *s)
   char space[PATH_MAX], who[WHO];
 
   s->found = json_object ();
-  s->zvols = json_object ();
+  s->devices = json_object ();
   s->mounts = read_mounts (s, "self");
   find_zvols (s);
+  find_log_device (s);
   link_of (host_path ("/proc/self/ns/mnt"), space);
   for (size_t i = 0; i < processes.gl_pathc; i++)
     search_process (s, basename (processes.gl_pathv[i]), space);
@@ -332,7 +354,7 @@ search (struct search *s)
       !units_may_release (&s->stopped))
     json_object_set_new_nocheck (s->found, who, json_string_nocheck (who));
   clear_mounts (s->mounts);
-  json_decref (s->zvols);
+  json_decref (s->devices);
   return s->found;
 }
 

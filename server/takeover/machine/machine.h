@@ -312,9 +312,9 @@ void machine_add_auxiliary (const char *pool, const struct disk *disk,
 
 /* ---- holders.c ---- */
 
-/* Would an export find POOL busy even after the services have stopped?  False
- * in doubt.  WHO is a clause that names one holder.  True takes three seconds,
- * since the holder may go away.
+/* Would POOL or its log's device be busy even after the services have stopped?
+ * False in doubt.  WHO is a clause that names one holder.  True takes three
+ * seconds, since the holder may go away.
  */
 bool machine_pool_holder (const char *pool, char who[256]);
 

@@ -186,9 +186,13 @@ is_device (const char *path, int index)
          (link[length] < '0' || link[length] > '9');
 }
 
-/* udev opens each device to see what it is, and waits there if the device has
- * no connection; nothing depends on its answer.
- */
+bool
+device_user_is_udev (const char *comm)
+{
+  return strcmp (comm, "(udev-worker)") == 0 ||
+         strcmp (comm, "systemd-udevd") == 0;
+}
+
 static bool
 only_looks (const char *pid)
 {
@@ -197,10 +201,8 @@ only_looks (const char *pid)
 
   snprintf (path, sizeof path, "/proc/%s/comm", pid);
   file = fopen (path, "re");
-  if (!file || !fgets (name, sizeof name, file))
-    return false;
-  return strcmp (name, "(udev-worker)\n") == 0 ||
-         strcmp (name, "systemd-udevd\n") == 0;
+  return file && fscanf (file, "%31[^\n]", name) == 1 &&
+         device_user_is_udev (name);
 }
 
 static bool

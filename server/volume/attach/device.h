@@ -57,6 +57,12 @@ bool device_is_of (int index, const char *volume);
 /* Bytes; 0: nothing is connected. */
 uint64_t device_size (int index);
 
+/* Is COMM the name of a udev process?  udev opens each device to see what it
+ * is, and waits there if the device has no connection; nothing depends on its
+ * answer.
+ */
+bool device_user_is_udev (const char *comm);
+
 /* Who uses the device or a partition of it?  False: nobody. */
 bool device_in_use (int index, char *who, size_t size);
 

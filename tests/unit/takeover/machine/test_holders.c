@@ -154,6 +154,35 @@ START_TEST (kernel)
 }
 END_TEST
 
+START_TEST (log_device)
+{
+  begin ("log");
+  snprintf (here.log_device, sizeof here.log_device, "%s",
+            host_path ("/dev/disk/by-id/twinlog-v"));
+  put_link ("/dev/disk/by-id/twinlog-v", "../../nbd100");
+  put ("/dev/nbd100", "");
+  put ("/dev/nbd100p2", "");
+  put ("/dev/nbd1000", "");
+  put_link ("/proc/812/fd/3", "/dev/nbd1000");
+  HOLDER ("");
+  put ("/sys/class/block/nbd100p2/holders/dm-3", "");
+  HOLDER ("dm-3 uses the log device /dev/nbd100p2");
+  unlink (host_path ("/sys/class/block/nbd100p2/holders/dm-3"));
+  put_link ("/proc/812/fd/3", "/dev/nbd100");
+  HOLDER ("process 812 (bash) uses the log device /dev/nbd100");
+
+  here.plain_device = true;
+  snprintf (here.log_device, sizeof here.log_device, "%s",
+            host_path ("/dev/nbd1000"));
+  HOLDER ("");
+  put_link ("/proc/812/fd/3", "/dev/nbd1000");
+  HOLDER ("process 812 (bash) uses the log device /dev/nbd1000");
+  put ("/proc/812/comm", "(udev-worker)\n");
+  HOLDER ("");
+  here.plain_device = false;
+}
+END_TEST
+
 /* job.service is part of the added timer, and a\x2db.service is bound to it. */
 static void
 add_units (const char *added)
@@ -201,5 +230,5 @@ START_TEST (stopped_by_the_move)
 }
 END_TEST
 
-UNIT_MAIN ("holders", files, short_lived, replication, kernel,
+UNIT_MAIN ("holders", files, short_lived, replication, kernel, log_device,
            stopped_by_the_move)
