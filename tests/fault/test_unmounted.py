@@ -1,6 +1,7 @@
 """Datasets that a takeover does not mount: rules Z1 and Z2, with the stand-ins
 of lib/agents.py."""
 
+import errno
 import subprocess
 
 from lib import pair
@@ -147,6 +148,13 @@ def test_replay_ends_early():
     b.write('dev/kmsg', message(4, 10, 'tank'))
     contains(b.run('failover').splitlines()[-1],
              ['served, but ZFS has ended the replay of tank early'], 'the end')
+    b.run('acknowledge-loss')
+    block = ('4,{},9,-;WARNING: ZFS read log block error {}, dataset {},'
+             ' seq 0x3\\x0a\n').format
+    b.write('dev/kmsg', block(11, errno.ENXIO, 'tank/listed')
+            + block(12, errno.EBADE, 'tank/torn'))
+    contains(b.run('failover').splitlines()[-1],
+             ['the replay of tank/torn early'], 'after an unreadable block')
 
 
 def lose_log(site, partly=False):

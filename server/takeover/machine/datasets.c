@@ -3,6 +3,8 @@
 #include "machine/zfs/notes.h"
 #include "machine/zfs/table.h"
 
+#include <errno.h>
+
 enum {
   TYPE,
   MOUNTED,
@@ -145,26 +147,42 @@ datasets_reset_stale (const char *pool, const char *names)
   return left == TL_NO;
 }
 
-/* The mount succeeds all the same, and only the kernel's log has a trace: see
- * zil_replay_error.  A read of that log needs room for a whole record.
+/* The warnings of zil_replay_error and zil_parse.  zil_parse also warns if
+ * zpool import only lists a pool whose log device is on the other machine, but
+ * with ENXIO.  EBADE is ZFS's ECKSUM.
+ */
+static bool
+ends_replay (const char *warning, char dataset[256])
+{
+  char error[8];
+
+  return sscanf (warning, "replay transaction error %*[^,], dataset %255[^,]",
+                 dataset) == 1 ||
+         (sscanf (warning, "read log block error %7[0-9], dataset %255[^,]",
+                  error, dataset) == 2 &&
+          (strtol (error, NULL, 10) == EBADE ||
+           strtol (error, NULL, 10) == EIO));
+}
+
+/* The mount succeeds all the same, and only the kernel's log has a trace.  A
+ * read of that log needs room for a whole record.
  */
 char *
 machine_failed_replays (uint64_t *cursor)
 {
   FILE *log = fdopen (
       open (host_path ("/dev/kmsg"), O_RDONLY | O_NONBLOCK | O_CLOEXEC), "r");
-  char buffer[8192], line[sizeof buffer], number[24], name[256], *text = NULL;
+  char buffer[8192], line[sizeof buffer], number[24], warning[512], name[256];
+  char *text = NULL;
   size_t size;
   FILE *names = allocated (open_memstream (&text, &size));
 
   if (log)
     setvbuf (log, buffer, _IOFBF, sizeof buffer);
   while (log && fgets (line, sizeof line, log))
-    if (sscanf (line,
-                "4,%23[0-9],%*[^;];WARNING: ZFS replay transaction error "
-                "%*[^,], dataset %255[^,]",
-                number, name) == 2 &&
-        strtoull (number, NULL, 10) > *cursor) {
+    if (sscanf (line, "4,%23[0-9],%*[^;];WARNING: ZFS %511[^\n]", number,
+                warning) == 2 &&
+        ends_replay (warning, name) && strtoull (number, NULL, 10) > *cursor) {
       *cursor = strtoull (number, NULL, 10);
       fprintf (names, "\n%s\n", name);
     }
