@@ -105,6 +105,14 @@ machine_export (const char *pool, bool aloud, int lock)
   run.keep_fd = lock;
   run.without_dns = services_export_later ();
   (aloud ? run_aloud : run_one) (&run);
+  /* udev opens a zvol that a service has just closed.  From OpenZFS 2.4.4 an
+   * export does not wait for that, but fails: see zvol_first_open.
+   */
+  if (run.status == 1 && access (host_path ("/dev/zvol/%s", pool), F_OK) == 0) {
+    run_succeeds (0, WORDS ("udevadm", "settle", "--timeout=5"));
+    run_clear (&run);
+    (aloud ? run_aloud : run_one) (&run);
+  }
   scan_time_restore (lowered);
   return outcome_of (&run);
 }

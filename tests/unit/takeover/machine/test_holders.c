@@ -183,6 +183,20 @@ START_TEST (log_device)
 }
 END_TEST
 
+/* udev has the zvols open until it has settled. */
+START_TEST (export_beside_udev)
+{
+  begin ("export");
+  put ("/bin/zpool", "#!/bin/sh\ntest -e \"$TWINLOG_SYSROOT/settled\"\n");
+  put ("/bin/udevadm", "#!/bin/sh\n: >\"$TWINLOG_SYSROOT/settled\"\n");
+  chmod (host_path ("/bin/zpool"), 0700);
+  chmod (host_path ("/bin/udevadm"), 0700);
+  setenv ("PATH", host_path ("/bin"), 1);
+  ck_assert_int_eq (machine_export ("plain", false, -1).status, 1);
+  ck_assert_int_eq (machine_export ("tank", false, -1).status, 0);
+}
+END_TEST
+
 /* job.service is part of the added timer, and a\x2db.service is bound to it. */
 static void
 add_units (const char *added)
@@ -231,4 +245,4 @@ START_TEST (stopped_by_the_move)
 END_TEST
 
 UNIT_MAIN ("holders", files, short_lived, replication, kernel, log_device,
-           stopped_by_the_move)
+           export_beside_udev, stopped_by_the_move)
