@@ -52,6 +52,63 @@ def test_features_and_importers():
     verdict(a, 'ready', warnings=['importer@b', 'mount-generator@b'])
 
 
+def with_older_standby(**parameters):
+    """Rule Z6.  The stand-in's labels always name a."""
+    site = prepared(**parameters)
+    for machine, version in zip(site.nodes, ('2.2.0-1', '2.1.16-1')):
+        machine.write('sys/module/zfs/version', f'{version}\n')
+        machine.write('proc/sys/kernel/hostname', machine.name)
+        machine.node.variables['TWINLOG_SYSROOT'] = str(machine.root)
+    return site
+
+
+def test_older_zfs_without_agents():
+    site = with_older_standby(takeover=None, on_hang=None, arbiter=False)
+    a, b = site.nodes
+    site.pair.create()
+    a.run('move', '--take')
+    b.node.wait(peer_zfs=202)
+    a.power_cut()
+    contains(b.run('failover', '--fenced', expect=pair.FAILED),
+             ['older OpenZFS'], 'the refusal')
+    check(not b.has(), 'the older OpenZFS has imported the pool')
+    a.node.start()
+    site.pair.wait_complete(b.node)
+    b.run('move')
+    a.run('failover')
+    check(a.has(), 'the pool has not returned')
+
+
+def test_older_zfs():
+    site = with_older_standby()
+    a, b = site.nodes
+    site.start()
+    verdict(a, 'not-ready', ['older-zfs@b'])
+    for giver in (a, b):
+        giver.run('move')
+        site.settle(site.other(giver))
+
+    def crash():
+        a.power_cut()
+        b.node.wait(WAIT, next_reason='older-zfs')
+        check(not b.has(), 'the older OpenZFS has imported the pool')
+    crash()
+    contains(b.program('twinlog', 'status', '--control', b.node.control),
+             ['boot that machine', 'has an older OpenZFS'], 'the status')
+    a.boot()
+    site.settle(a)
+
+    crash()
+    b.node.terminate()
+    b.power_cut()
+    b.boot()
+    b.node.wait(WAIT, next_reason='older-zfs', peer_zfs=0)
+    b.run('failover', '--pool', 'tank', expect=pair.FAILED)
+    check(not b.has(), 'the pool was imported after a reboot')
+    b.run('failover', '--accept-loss')
+    b.serves()
+
+
 def test_keys():
     a, b = prepared().start().nodes
     secret = dataset('tank/s', root='tank/s', location='file:///etc/key')
@@ -379,8 +436,9 @@ def test_one_shelf():
 
 
 if __name__ == '__main__':
-    pair.main(test_features_and_importers, test_keys, test_exports,
-              test_what_clients_get, test_vdevs,
+    pair.main(test_features_and_importers, test_older_zfs,
+              test_older_zfs_without_agents, test_keys,
+              test_exports, test_what_clients_get, test_vdevs,
               test_private_paths, test_bad_requirements,
               test_mounts, test_nfs_server, test_name_taken,
               test_sizes_and_draid, test_removed_vdev, test_one_shelf)

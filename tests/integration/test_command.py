@@ -45,7 +45,7 @@ STATUS = {
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
     'peer-parameters': (dict, type(None)), 'peer-usage': (dict, type(None)),
-    'version': str, 'peer-version': (str, type(None)),
+    'version': str, 'peer-version': (str, type(None)), 'peer-zfs': int,
     'service': (dict, type(None)), 'peer-service': (dict, type(None)),
     'survival-verdict': str, 'survival-reason': str, 'survival-text': str,
     'mark': dict, 'may-accept-loss': bool,

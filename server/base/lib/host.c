@@ -67,6 +67,18 @@ host_line (const char *path, char *line, size_t size)
   return n >= 0;
 }
 
+unsigned
+host_zfs_release (void)
+{
+  char version[32], *rest;
+  unsigned long major;
+
+  host_line (host_path ("/sys/module/zfs/version"), version, sizeof version);
+  major = strtoul (version, &rest, 10);
+  return *rest == '.' ? (unsigned)(100 * major + strtoul (rest + 1, NULL, 10))
+                      : 0;
+}
+
 static bool
 find_in (const char *list, const char *name, char file[PATH_MAX])
 {

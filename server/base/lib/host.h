@@ -28,6 +28,9 @@ ssize_t host_text (const char *path, char *text, size_t size);
 /* Its first line, without the newline.  False with errno. */
 bool host_line (const char *path, char *line, size_t size);
 
+/* Of the loaded OpenZFS module: 203 for 2.3.  0: none is loaded. */
+unsigned host_zfs_release (void);
+
 /* Search PATH, and then the directories in MORE, which has the same form. */
 bool host_find_program (const char *name, const char *more,
                         char file[PATH_MAX]);

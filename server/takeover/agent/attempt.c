@@ -27,6 +27,14 @@ skip (struct agent *a, struct tl_decision decision)
           tl_reason_text (decision.reason));
   else if (decision.reason == TL_BECAUSE_POOL_SUSPENDED)
     lack (a->missing, "pool %s is %s: see zpool status", name, pool->health);
+  else if (decision.reason == TL_BECAUSE_OLDER_ZFS &&
+           a->facts.fence == TL_FENCE_OFF)
+    lack (a->missing,
+          "pool %s is not imported: this older OpenZFS may not replay the "
+          "other machine's log. Once that machine is back, run twinlog move "
+          "here and twinlog failover there; or see \"The standby has an older "
+          "OpenZFS\" in twinlog-recovery(7)",
+          name);
   else if (decision.reason == TL_BECAUSE_NOT_EXPORTED)
     lack (a->missing,
           "pool %s was not exported by %s; once the other machine is off, run "
@@ -141,6 +149,19 @@ add_reported_pools (struct agent *a)
     a->pool_facts[p].old_key = true;
 }
 
+/* Z6.  After the look at the pools, whose zpool may have loaded the module. */
+static void
+look_at_zfs (struct agent *a)
+{
+  struct own_zfs own = machine_zfs ();
+
+  a->facts.host.zfs = own.release;
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    a->pool_facts[p].own_label =
+        a->pools[p].is.hostid == own.hostid &&
+        strcmp (a->pools[p].is.hostname, own.hostname) == 0;
+}
+
 static struct tl_decision
 decide (struct agent *a)
 {
@@ -164,6 +185,7 @@ decide (struct agent *a)
   t->host.stopped = a->options.follow && services_are_stopped ();
   write_through_facts (a, &through);
   t->derived.drains = tl_write_through_before_serving (&through, t);
+  look_at_zfs (a);
   return tl_takeover_next (t);
 }
 

@@ -1,5 +1,5 @@
 /* VOLUME.pools of twinlog-internals(7): the pools that this machine knows,
- * the last view in which it had each, and its last reset.
+ * the last view in which it had each, its last reset, and the peer's OpenZFS.
  */
 #include "agent/watcher.h"
 #include "lib/cleanup.h"
@@ -52,6 +52,9 @@ claims_format (const struct watcher *w)
   all = json_pack ("{s:i, s:o, s:I, s:o}", "version", POOLS_FILE_VERSION, "key",
                    tl_decimal_json (a->keys.own), "reset",
                    (json_int_t)w->reset_at, "pools", pools);
+  if (a->facts.memory.peer_zfs)
+    json_object_set_new (all, "peer-zfs",
+                         tl_decimal_json (a->facts.memory.peer_zfs));
   return json_dumps (all, JSON_INDENT (2));
 }
 
@@ -64,6 +67,8 @@ load (struct agent *a, struct pools_file *file)
   AUTO_FREE char *text = machine_load (RECORD_POOLS, 0);
 
   pools_file_parse (text, file);
+  if (file->key == a->keys.own && !a->facts.memory.peer_zfs)
+    a->facts.memory.peer_zfs = file->peer_zfs;
   for (unsigned i = 0; i < file->n && file->key == a->keys.own; i++) {
     struct pool_entry entry = entry_of_json (file->pools[i].entry);
     int p = a->facts.task.named ? pools_find (a, entry.guid)

@@ -15,7 +15,10 @@ fence_scan (struct agent *a, unsigned p)
    * that this one sees need tell.
    */
   bool refresh = a->pool_facts[p].place == TL_POOL_AWAY && !a->options.dry_run;
-  bool scans = !a->pools[p].fresh;
+  /* Z6 needs the state in the labels, which a survey does not pass on. */
+  bool scans =
+      !a->pools[p].fresh ||
+      tl_takeover_cannot_replay (a->facts.host.zfs, a->facts.memory.peer_zfs);
 
   for (bool first = true; scans; first = false) {
     AUTO (scan_clear) struct scan scan = {0};

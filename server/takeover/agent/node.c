@@ -10,6 +10,7 @@ node_look (struct agent *a)
   t->node = a->node.facts;
   report_look (a);
   t->host.device = a->node.device;
+  t->memory.peer_zfs = a->node.peer_zfs ?: t->memory.peer_zfs;
   for (unsigned p = 0; p < t->n_pools; p++)
     t->pools[p].on_peer = node_status_peer_has (&a->node, a->pools[p].is.name);
   if (!a->node.answers)

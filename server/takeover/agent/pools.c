@@ -247,14 +247,17 @@ pools_read_log (struct agent *a)
       a->pools[p].is.log_label = log.pools[i].log_label;
       a->pool_facts[p].log = log.pools[i].log;
       a->pools[p].is.txg = log.pools[i].txg;
-      memcpy (a->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
       /* As in pool_take_disks, if the scan came first. */
-      if (a->pool_facts[p].progress.scanned &&
-          a->pool_facts[p].layout.txg < log.pools[i].txg)
+      if (a->pool_facts[p].progress.scanned) {
+        if (a->pool_facts[p].layout.txg >= log.pools[i].txg)
+          continue;
         a->pool_facts[p].label = log.pools[i].log_label;
+      }
+      a->pools[p].is.hostid = log.pools[i].hostid;
+      memcpy (a->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
     }
   }
-  if (a->facts.task.named && a->facts.fence == TL_FENCE_COMMAND)
+  if (a->facts.task.named && a->facts.fence != TL_FENCE_OFF)
     claims_recall (a);
   scan_clear (&log);
   return TL_RESULT_DONE;

@@ -62,7 +62,10 @@ pool_take_disks (struct agent *a, unsigned p, const struct scan *scan)
   layout->vdevs = found->layout.vdevs;
   for (unsigned i = 0; i < found->layout.n; i++)
     *APPEND (layout->entries, layout->n) = found->layout.entries[i];
-  memcpy (pool->is.hostname, found->hostname, sizeof found->hostname);
+  if (found->txg >= pool->is.txg) {
+    pool->is.hostid = found->hostid;
+    memcpy (pool->is.hostname, found->hostname, sizeof found->hostname);
+  }
   for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
     for (unsigned i = 0; i < l->n; i++) {
       const struct tl_leaf *leaf = &l->leaves[i];

@@ -42,6 +42,10 @@ state_findings (const struct watcher *w, struct report_draft *draft)
     add_pool_state (w, draft);
   if (a->facts.node.role != TL_PRIMARY && machine_has_record (RECORD_FAILED, 0))
     report_found (draft, TL_FINDING_FAILED_BEFORE, "%s", "");
+  if (peer_serves (&a->facts.node) &&
+      tl_takeover_cannot_replay (machine_zfs ().release,
+                                 a->facts.memory.peer_zfs))
+    report_found (draft, TL_FINDING_OLDER_ZFS, "%s", "");
   if (a->facts.node.role == TL_PRIMARY && a->facts.node.suspended)
     report_found (draft, TL_FINDING_SUSPENDED, "%s", "");
   if (a->facts.node.arbiter_fails &&

@@ -1,5 +1,6 @@
 /* The ZFS commands of rules/replay.h. */
 #include "machine/here.h"
+#include "machine/inspect/inspect.h"
 #include "machine/zfs/notes.h"
 #include "machine/zfs/table.h"
 
@@ -190,6 +191,18 @@ machine_failed_replays (uint64_t *cursor)
     fclose (log);
   fclose (names);
   return text;
+}
+
+/* See spa_config_generate. */
+struct own_zfs
+machine_zfs (void)
+{
+  struct own_zfs own = {.release = host_zfs_release (),
+                        .hostid = inspect_host_id ()};
+
+  host_line (host_path ("/proc/sys/kernel/hostname"), own.hostname,
+             sizeof own.hostname);
+  return own;
 }
 
 /* See zil_claim.  A development version ends in .99. */

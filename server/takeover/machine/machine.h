@@ -377,6 +377,8 @@ struct outcome machine_change_dataset (enum dataset_verb verb,
  */
 char *machine_failed_replays (uint64_t *cursor);
 
+struct own_zfs machine_zfs (void);
+
 /* Does import -m leave the headers of the dropped logs?  True if unknown. */
 bool machine_keeps_headers (void);
 

@@ -29,9 +29,11 @@ pools_file_parse (const char *text, struct pools_file *file)
 {
   json_t *json = json_loads (text, 0, NULL);
 
-  *file = (struct pools_file){.key = decimal_in (json, "key"),
-                              .reset_at = number_in (json, "reset"),
-                              .json = json};
+  *file =
+      (struct pools_file){.key = decimal_in (json, "key"),
+                          .reset_at = number_in (json, "reset"),
+                          .peer_zfs = (unsigned)decimal_in (json, "peer-zfs"),
+                          .json = json};
   file->unknown = number_in (json, "version") != POOLS_FILE_VERSION ||
                   !parse_pools (json_object_get (json, "pools"), file);
 }

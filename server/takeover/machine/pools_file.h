@@ -19,6 +19,7 @@ struct pools_file {
   bool unknown;
   uint64_t key;
   int64_t reset_at; /* also if UNKNOWN, since it can only prevent a reset */
+  unsigned peer_zfs;
   unsigned n;
   struct recorded_pool {
     uint64_t guid, claim;

@@ -132,6 +132,9 @@ FINDING (TL_FINDING_MULTIHOST_NEEDS_ID, "multihost-needs-id", PREVENTS, NONE, 0,
 FINDING (TL_FINDING_FEATURE_MISSING, "feature-missing", PREVENTS, NONE,
          TL_IS_OF_POOLS, "ZFS lacks a feature that a pool uses",
          "upgrade OpenZFS there, and reboot that machine")
+FINDING (TL_FINDING_OLDER_ZFS, "older-zfs", PREVENTS, NONE, TL_IS_CRASH_ONLY,
+         "its OpenZFS is too old to replay the serving machine's log",
+         "upgrade OpenZFS there, and reboot that machine")
 FINDING (TL_FINDING_SERVICES, "services", PREVENTS, WARNING, 0,
          "a service could not start", "")
 FINDING (TL_FINDING_NFS_OFF_POOL, "nfs-off-pool", PREVENTS, PREVENTS,

@@ -85,6 +85,7 @@ struct tl_pool_facts {
 
   /* Observed on its disks, and on the volume. */
   enum tl_label label;
+  bool own_label; /* that label names this machine as the last importer */
   struct tl_layout layout;
   struct tl_leaf *leaves;
   unsigned n_leaves;
@@ -146,6 +147,7 @@ struct tl_host_facts {
   bool importing; /* an import that an attempt has started still runs */
   bool aborting;  /* F3: a preempt with this node's key has not returned */
   bool stopped;   /* the administrator's stop of the services stands */
+  unsigned zfs;   /* in an attempt: its OpenZFS, 203 for 2.3; 0: unknown */
 
   /* Before a move. */
   bool listed; /* no imported pool of the volume is missing from POOLS */
@@ -170,6 +172,7 @@ struct tl_memory {
   struct tl_maintenance maintenance; /* also for the sentinel */
   uint64_t started_at; /* the uptime at the agent's start; 0: unknown */
   uint64_t reset;      /* T15: the number of its announcement; 0: none */
+  unsigned peer_zfs;   /* Z6: the last OpenZFS that the peer has named; or 0 */
 
   /* F7: tl_takeover_stays_admitted, from before the attempt's fence. */
   bool admitted;

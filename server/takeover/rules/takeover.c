@@ -56,9 +56,32 @@ objection (const struct tl_takeover *t, const struct tl_pool_facts *pool,
   return uses_log == TL_YES ? TL_BECAUSE_NONE : TL_BECAUSE_LOG_IN_DOUBT;
 }
 
+/* OpenZFS 2.2 added TX_RENAME_EXCHANGE and TX_RENAME_WHITEOUT, which no pool
+ * feature guards.  zil_replay ends at an unknown record, and destroys the log.
+ */
+bool
+tl_takeover_cannot_replay (unsigned reader, unsigned writer)
+{
+  return reader != 0 && reader < 202 && writer >= 202;
+}
+
+/* Z6.  An export has emptied the log, and the dry run of a move precedes it. */
+static bool
+would_discard_log (const struct tl_takeover *t,
+                   const struct tl_pool_facts *pool)
+{
+  if ((t->task.goal == TL_GOAL_FAILOVER && t->task.accepts_loss) ||
+      (t->task.goal == TL_GOAL_TAKE && t->task.dry_run) ||
+      (drops_log (t) && pool->memory.marked))
+    return false;
+  return pool->label == TL_LABEL_ACTIVE && !pool->own_label &&
+         tl_takeover_cannot_replay (t->host.zfs, t->memory.peer_zfs);
+}
+
 static struct tl_decision
 get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
+  struct tl_decision next;
   enum tl_reason reason;
 
   if (pool->place == TL_POOL_IMPORTING)
@@ -77,7 +100,13 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   reason = objection (t, pool, peer_is_off (t));
   if (reason != TL_BECAUSE_NONE)
     return decide (TL_STEP_SKIP, reason);
-  return takeover_import_next (t, pool);
+  next = takeover_import_next (t, pool);
+  /* Only after the fence: a machine that keeps the pool could not get it back.
+   */
+  if ((next.step == TL_STEP_IMPORT || next.step == TL_STEP_IMPORT_FORCED) &&
+      would_discard_log (t, pool))
+    return decide (TL_STEP_SKIP, TL_BECAUSE_OLDER_ZFS);
+  return next;
 }
 
 /* T2.  Only the scan runs beside the attach.  Even F1 waits for the log's

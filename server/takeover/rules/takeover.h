@@ -214,6 +214,9 @@ bool tl_takeover_may_drop_log (const struct tl_takeover *takeover);
 bool tl_takeover_labels_log (const struct tl_takeover *takeover,
                              const struct tl_pool_facts *pool);
 
+/* Z6: may the OpenZFS release WRITER log records that READER cannot replay? */
+bool tl_takeover_cannot_replay (unsigned reader, unsigned writer);
+
 /* W10: is a node in reach still reading its spool? */
 bool tl_takeover_spool_is_read (const struct tl_node_facts *node);
 

@@ -172,6 +172,7 @@ struct machine {
   struct tl_service_seen outage;        /* what its NFS server shows ... */
   uint64_t outage_until;                /* ... until then */
   uint64_t zpool_fails_until;
+  bool older_zfs;              /* Z6: until a machine has imported a pool */
   uint64_t imports_fail_until; /* for a reason that no inspection finds */
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
   uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */

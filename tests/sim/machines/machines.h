@@ -118,6 +118,7 @@ const struct shared_disk *zfs_newest (const struct pool *pool, unsigned disks);
 bool zfs_load (struct sim *sim, struct machine *machine, unsigned pool);
 bool zfs_unload (struct sim *sim, struct machine *machine, unsigned pool);
 /* The next transaction group changes the configuration in the labels. */
+unsigned zfs_release (const struct sim *sim, const struct machine *machine);
 void zfs_relabel (struct import *import);
 /* Write a transaction group.  False: the pool is suspended. */
 bool zfs_commit (struct sim *sim, struct machine *machine, unsigned pool);

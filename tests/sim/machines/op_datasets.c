@@ -74,3 +74,10 @@ machine_keeps_headers (void)
 {
   return self.sim->machines.keeps_headers;
 }
+
+struct own_zfs
+machine_zfs (void)
+{
+  return (struct own_zfs){.release = zfs_release (self.sim, self.machine),
+                          .hostid = self.machine->index + 1};
+}

@@ -100,6 +100,7 @@ scan_pool (struct scan *scan, unsigned p)
   found->txg = found->layout.txg = newest->label_txg;
   found->label =
       newest->host == NO_HOLDER ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
+  found->hostid = newest->host == NO_HOLDER ? 0 : (uint64_t)newest->host + 1;
   if (newest->hole)
     *APPEND (found->layout.entries, found->layout.n) =
         (struct tl_label_entry){newest->label_txg, newest->hole, 0};

@@ -163,6 +163,9 @@ row_begin (struct sim *sim)
   if ((row == ACTIVE_DISKS_NO_STANDBY || row == SERVICE_NO_STANDBY) &&
       rng_percent (&sim->rng, 50))
     standby->inspection_hangs_until = until;
+  standby->older_zfs =
+      (row == ACTIVE_OFF || row == MOVE || row == ACTIVE_REBOOTS) &&
+      zfs_release (sim, standby) != 0;
   switch (row) {
   case STOP_AND_EXPORT:
     stop_services (sim, active);
@@ -331,6 +334,11 @@ row_check (struct sim *sim)
   enum server server = handed_back ? ACTIVE : rows[all->row].server;
   char what[128];
 
+  /* Z6: the other machine returns, or the operator upgrades this one. */
+  if (all->row == ACTIVE_OFF && servers[STANDBY]->older_zfs) {
+    server = NEITHER;
+    servers[STANDBY]->older_zfs = rng_percent (&sim->rng, 70);
+  }
   if (rounds_server (sim) == servers[server] &&
       (all->row < SERVICE_DOWN ||
        all->moves == (rows[all->row].server == STANDBY)) &&

@@ -15,6 +15,15 @@ zfs_newest (const struct pool *pool, unsigned disks)
   return newest;
 }
 
+/* Z6: only some seeds know the releases of OpenZFS. */
+unsigned
+zfs_release (const struct sim *sim, const struct machine *machine)
+{
+  if (sim->seed % 8 != 5)
+    return 0;
+  return machine->older_zfs ? 201 : 203;
+}
+
 void
 zfs_relabel (struct import *import)
 {
@@ -105,6 +114,10 @@ read_labels (struct sim *sim, struct machine *machine, unsigned p)
       machine->imports_fail_until > sim->now ||
       (!import->forced && newest->host == !machine->index))
     return false;
+  if (machine->older_zfs && newest->host == !machine->index &&
+      sim->machines.phase == PHASE_ROW)
+    sim_violate (sim, "Z6: %s imports the log of a newer OpenZFS",
+                 machine->name);
   TRACE (sim, "%s: the import has read the labels of pool %u, disks %#x",
          machine->name, p, import->disks);
   import->txg = newest->txg + 1;
@@ -132,6 +145,7 @@ write_labels (struct sim *sim, struct machine *machine, unsigned p)
   TRACE (sim, "%s: has pool %u", machine->name, p);
   import->place = TL_POOL_HERE;
   machine->import_failed = false;
+  machine->older_zfs = machine_peer (sim, machine)->older_zfs = false;
   if (ok)
     zfs_label_log (sim, machine, p, TL_LABEL_ACTIVE);
   if (ok)

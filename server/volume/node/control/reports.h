@@ -31,7 +31,8 @@ struct tl_reports {
   uint64_t sent;     /* time */
   struct tl_usage usage;
   struct tl_report peer;
-  uint64_t peer_came;                     /* time, of its machine */
+  unsigned peer_zfs;  /* the last release that the peer has named */
+  uint64_t peer_came; /* time, of its machine */
   uint32_t parameters_conn, machine_conn; /* on which they came */
 };
 

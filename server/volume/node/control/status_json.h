@@ -61,6 +61,7 @@ struct tl_status_more {
   struct tl_report peer_report; /* either object may be NULL */
   bool peer_current;            /* its machine came on the present connection */
   const char *peer_version;     /* of the connected peer; NULL: unknown */
+  unsigned peer_zfs;            /* also after a disconnect; 0: unknown */
 };
 
 /* The status, as a new object.  NULL where memory is short. */

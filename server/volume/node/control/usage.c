@@ -40,11 +40,14 @@ list_pools (char *names, size_t size)
 bool
 tl_usage_look (struct tl_usage *usage, bool has_clients)
 {
-  struct tl_usage now = {.has_clients = has_clients};
+  struct tl_usage now = {.zfs = host_zfs_release (),
+                         .has_clients = has_clients};
   bool changed;
 
   now.knows_pools = list_pools (now.pools, sizeof now.pools);
-  changed = memcmp (&now, usage, sizeof now) != 0;
+  changed = now.zfs != usage->zfs || now.has_clients != usage->has_clients ||
+            now.knows_pools != usage->knows_pools ||
+            memcmp (now.pools, usage->pools, sizeof now.pools) != 0;
   *usage = now;
   return changed;
 }
@@ -57,6 +60,6 @@ tl_usage_json (const struct tl_usage *usage)
 
   for (const char *end; (end = strchr (name, '/')); name = end + 1)
     json_array_append_new (pools, json_stringn (name, (size_t)(end - name)));
-  return json_pack ("{s:b, s:o}", "clients", usage->has_clients, "pools",
-                    pools);
+  return json_pack ("{s:b, s:o, s:i}", "clients", usage->has_clients, "pools",
+                    pools, "zfs", (int)usage->zfs);
 }

@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 struct tl_usage {
+  unsigned zfs; /* see host_zfs_release */
   bool has_clients;
   bool knows_pools;
   char pools[420]; /* the imported ones; a slash ends each name */

@@ -187,6 +187,7 @@ static const struct {
     {"disk-too-small", "warning", "no"},
     {"vdev-missing", NULL, "no"},
     {"feature-missing", NULL, "no"},
+    {"older-zfs", NULL, "no"},
     {"key-missing", "unknown", "no"},
     {"export-unmounted", "no", NULL},
     {"exports-differ", NULL, "no"},
@@ -321,6 +322,7 @@ START_TEST (standby_alone)
       {TL_FINDING_NO_HOST_ID, TL_YES, TL_YES},
       {TL_FINDING_EXPORTS_DIFFER, TL_NO, TL_NO},
       {TL_FINDING_FENCE_IGNORED, TL_NO, TL_YES},
+      {TL_FINDING_OLDER_ZFS, TL_NO, TL_YES},
       {TL_FINDING_PATH_UNCHECKED, TL_YES, TL_YES},
       {TL_FINDING_TOO_FEW_DISKS, TL_NO, TL_NO},
   };

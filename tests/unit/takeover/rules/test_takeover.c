@@ -333,6 +333,36 @@ START_TEST (peers_node_replaces_the_fence)
 }
 END_TEST
 
+START_TEST (older_zfs_leaves_the_log)
+{
+  static const unsigned harmless[][2] = {{0, 203},   {201, 0},   {201, 201},
+                                         {200, 201}, {202, 204}, {204, 201}};
+
+  promoted_beside_the_peer (TL_POWER_UNTOLD, TL_NO);
+  for (int i = 0; i < UNIT_COUNT (harmless); i++) {
+    t.host.zfs = harmless[i][0];
+    t.memory.peer_zfs = harmless[i][1];
+    next_is (IMPORT_FORCED);
+  }
+  t.host.zfs = 201;
+  t.memory.peer_zfs = 202;
+  because (SKIP, OLDER_ZFS);
+  pools[0].own_label = true;
+  next_is (IMPORT_FORCED);
+  pools[0].own_label = false;
+  pools[0].label = TL_LABEL_EXPORTED;
+  next_is (IMPORT_FORCED);
+  pools[0].label = TL_LABEL_ACTIVE;
+  t.task.accepts_loss = true;
+  next_is (IMPORT_FORCED);
+  t.task.goal = TL_GOAL_TAKE; /* only a failover can accept it */
+  t.task.power = TL_POWER_OFF;
+  because (SKIP, OLDER_ZFS);
+  t.task.dry_run = true;
+  next_is (IMPORT_FORCED);
+}
+END_TEST
+
 START_TEST (peers_pool_outweighs_fenced)
 {
   for (unsigned fenced = 0; fenced < 2; fenced++) {
@@ -493,7 +523,7 @@ START_TEST (leave_does_not_insist)
 }
 END_TEST
 
-UNIT_MAIN ("takeover", peers_node_replaces_the_fence,
+UNIT_MAIN ("takeover", peers_node_replaces_the_fence, older_zfs_leaves_the_log,
            peers_pool_outweighs_fenced, waiting_primary_degrades,
            pool_with_a_dead_log, confirm_then_power_then_import,
            failed_fence_ends_the_attempt, powers_off_once_in_a_view,

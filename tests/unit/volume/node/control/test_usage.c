@@ -35,9 +35,11 @@ START_TEST (pools_are_directories)
 {
   usage = (struct tl_usage){0};
   setenv ("TWINLOG_SYSROOT", unit_path ("some"), 1);
-  peer_reads (false, "{\"clients\":false,\"pools\":[]}");
+  peer_reads (false, "{\"clients\":false,\"pools\":[],\"zfs\":0}");
+  put ("/sys/module/zfs/version", "2.3.2-2\n");
+  peer_reads (false, "\"zfs\":203");
   put (KSTAT "arcstats", "");
-  peer_reads (true, "{\"clients\":true,\"pools\":[]}");
+  peer_reads (true, "{\"clients\":true,\"pools\":[],");
   put (KSTAT "a b/state", "");
   peer_reads (true, "[\"a b\"]");
 }
