@@ -158,8 +158,8 @@ def test_client_leaves():
     equal(in_place(both.a), 1, 'writes in place')
 
 
-def test_short_read():
-    """FIONREAD counts a byte of urgent data, which a read skips."""
+def test_urgent_data():
+    """FIONREAD counts an urgent byte, which a read skips by default (G7)."""
     both = pair.Pair().create()
     client, data = Client(both.a), CHANCE.randbytes(LARGE)
     both.a.pause()
@@ -170,9 +170,9 @@ def test_short_read():
         print('  this kernel has no urgent data on Unix sockets', flush=True)
         return
     both.a.resume()
-    client.expect(0, errno.EIO)
-    client.gone()
-    both_have(both, data[:-1])
+    client.expect(0, 0)
+    equal(in_place(both.a), 1, 'writes in place')
+    both_have(both, data[:-1] + b'!')
     undisturbed(both)
 
 
@@ -281,5 +281,5 @@ def test_both_killed():
 
 if __name__ == '__main__':
     pair.main(test_which_writes, test_which_pairs, test_overlapping,
-              test_second_client, test_client_leaves, test_short_read,
+              test_second_client, test_client_leaves, test_urgent_data,
               test_refused, test_peer_dropped, test_killed, test_both_killed)

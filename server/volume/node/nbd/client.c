@@ -184,6 +184,8 @@ tl_nbd_take_in (struct tl_node *node, int fd)
     return;
   }
   setsockopt (fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
+  /* G7: FIONREAD counts urgent data, so a write in place must get it too. */
+  setsockopt (fd, SOL_SOCKET, SO_OOBINLINE, &(int){1}, sizeof (int));
   client->poll.data = client;
   client->node = node;
   client->fd = fd;
