@@ -111,6 +111,20 @@ def test_rate():
             watch.terminate()
 
 
+def test_requirements_do_not_pause():
+    """A long list has hundreds of pieces, and each waits for its receipt."""
+    both = pair.Pair(size='1M').create()
+    waits = []
+    for number in range(21):
+        began, piece = time.monotonic(), {'from': number}
+        report(both.a, {'requirements': piece})
+        while (both.b.ask({'command': 'status'})['node'].get('peer-machine')
+               or {}).get('requirements') != piece:
+            pair.check(time.monotonic() < began + 20, 'the piece is lost')
+        waits.append(time.monotonic() - began)
+    pair.check(sorted(waits)[10] < 0.1, f'the pieces take {waits} s')
+
+
 def forged(frame, payload):
     return frames.frame(REPORT, payload,
                         session=int.from_bytes(frame.data[8:16], 'big'))
@@ -198,4 +212,5 @@ if __name__ == '__main__':
     if frames.xxhash is None:
         pair.skip('Python has no xxhash')
     pair.main(test_parameters, test_life, test_refused, test_rate,
-              test_malformed, test_versions, test_no_sign_of_life)
+              test_requirements_do_not_pause, test_malformed, test_versions,
+              test_no_sign_of_life)

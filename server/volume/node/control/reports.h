@@ -29,6 +29,7 @@ struct tl_reports {
   json_t *machine;   /* NULL: none has come */
   uint64_t reported; /* time when it came */
   uint64_t sent;     /* time */
+  bool awaited;      /* the peer's agent waits for the one that is due */
   struct tl_usage usage;
   struct tl_report peer;
   unsigned peer_zfs;  /* the last release that the peer has named */
