@@ -201,8 +201,8 @@ describe (const json_t *node, const char *state, char *text, size_t size)
   }
 }
 
-/* Ask until the state is there; a node that cannot be reached is not there
- * yet.  With a timeout of 0 the question is asked once.
+/* Ask until the state is there; a node that cannot be reached, is crowded or
+ * shuts down is not there yet.  With a timeout of 0 the question is asked once.
  */
 int
 command_wait (const struct arguments *arguments)
@@ -230,7 +230,7 @@ command_wait (const struct arguments *arguments)
       json_decref (node);
       if (there)
         return TL_DONE;
-    } else if (status != TL_UNREACHABLE && status != TL_TIMED_OUT)
+    } else if (status == TL_USAGE || status == TL_REFUSED)
       return command_complain (status, "%s", last);
     left = end - clock_milliseconds ();
     if (left <= 0)

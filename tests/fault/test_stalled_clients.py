@@ -4,6 +4,7 @@ one out, and the node waits for none of them for ever.
 
 import json
 import socket
+import subprocess
 
 from lib import pair, raw
 
@@ -118,7 +119,23 @@ def test_idle_on_the_control_socket():
     node = alone(deadline=60)
     idle = [control(node) for _ in range(40)]
     pair.equal(node.ask({'command': 'status'})['status'], pair.DONE, 'status')
-    pair.contains(json.loads(idle[0].read())['text'], ['too many'], 'reason')
+    answer = json.loads(idle[0].read())
+    pair.contains(answer['text'], ['too many'], 'reason')
+    pair.equal((answer['status'], answer['again']), (pair.FAILED, True), 'keys')
+
+
+def test_crowd_on_the_control_socket():
+    """Commands that evict each other all get their answers."""
+    node = alone(deadline=60)
+    commands = [subprocess.Popen(
+        [pair.TWINLOG, *words, '--control', node.control, '--timeout', '60'],
+        stdout=subprocess.DEVNULL, preexec_fn=pair.die_with_parent)
+        for words in [['wait', '--for', 'Secondary']] * 48 + [['status']] * 16]
+    pair.equal({one.wait() for one in commands[48:]}, {pair.DONE}, 'status')
+    pair.stays(lambda: all(one.poll() is None for one in commands[:48]), 1,
+               'a wait has given up')
+    node.twinlog('demote', expect=pair.DONE)
+    pair.equal({one.wait() for one in commands}, {pair.DONE}, 'the waits')
 
 
 def test_stalled_on_the_control_socket():
@@ -155,5 +172,5 @@ def test_many_control_requests():
 if __name__ == '__main__':
     pair.main(test_half_closed, test_half_closed_and_reading, test_stalled,
               test_idle_handshakes, test_many_options, test_beside_a_zero,
-              test_idle_on_the_control_socket,
+              test_idle_on_the_control_socket, test_crowd_on_the_control_socket,
               test_stalled_on_the_control_socket, test_many_control_requests)

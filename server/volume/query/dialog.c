@@ -11,6 +11,7 @@ struct call {
   char path[CONTROL_PATH_SIZE];
   json_t *report; /* NULL: the call is for the status */
   int64_t until;
+  bool evicted; /* in the last try */
   char *error;
   size_t error_size;
 };
@@ -83,12 +84,13 @@ next_request (struct dialog *d, const struct call *call)
 }
 
 static int
-exchange (struct dialog *d, const struct call *call, json_t **answer)
+exchange (struct dialog *d, struct call *call, json_t **answer)
 {
   json_auto_t *request = next_request (d, call);
   int status = control_exchange (d->fd, call->path, request, call->until,
                                  answer, call->error, call->error_size);
 
+  call->evicted = status_is_true (*answer, "again");
   return status == TL_DONE
              ? control_result (answer, call->error, call->error_size)
              : status;
@@ -108,11 +110,12 @@ take_status (struct dialog *d, const json_t *answer)
 
 /* After any failure, the two ends may disagree on the last status or report. */
 static int
-try_call (struct dialog *d, const struct call *call)
+try_call (struct dialog *d, struct call *call)
 {
   int status = keep_connected (d, call);
   json_t *answer = NULL;
 
+  call->evicted = false;
   if (status != TL_DONE)
     return status;
   status = exchange (d, call, &answer);
@@ -136,9 +139,11 @@ call_node (struct dialog *d, const char *control, const char *volume,
   if (status != TL_DONE)
     return status;
   status = try_call (d, call);
-  return reused && status != TL_DONE && status != TL_TIMED_OUT
-             ? try_call (d, call)
-             : status;
+  if (reused && status != TL_DONE && status != TL_TIMED_OUT)
+    status = try_call (d, call);
+  while (call->evicted && control_await_room (call->until))
+    status = try_call (d, call);
+  return status;
 }
 
 int

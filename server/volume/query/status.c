@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #define ANSWER_MAX (1 << 20) /* bytes */
+#define AGAIN_AFTER 200      /* milliseconds, up to twice as many */
 
 /* Wait until FD is ready for EVENTS; -1: not before UNTIL. */
 static int
@@ -192,19 +193,34 @@ out:
   return status;
 }
 
+bool
+control_await_room (int64_t until)
+{
+  if (clock_milliseconds () + 3 * AGAIN_AFTER > until)
+    return false;
+  /* A crowd that returned at once would evict itself again. */
+  poll (NULL, 0, AGAIN_AFTER + (int)arc4random_uniform (AGAIN_AFTER));
+  return true;
+}
+
 int
 control_ask (const char *path, const json_t *request, unsigned timeout,
              json_t **answer, char *error, size_t error_size)
 {
   int64_t until = clock_milliseconds () + timeout;
-  int fd, status = control_connect (path, until, &fd, error, error_size);
+  int fd, status;
 
   *answer = NULL;
-  if (status != TL_DONE)
-    return status;
-  status =
-      control_exchange (fd, path, request, until, answer, error, error_size);
-  close (fd);
+  do {
+    json_decref (*answer);
+    *answer = NULL;
+    status = control_connect (path, until, &fd, error, error_size);
+    if (status != TL_DONE)
+      return status;
+    status =
+        control_exchange (fd, path, request, until, answer, error, error_size);
+    close (fd);
+  } while (status_is_true (*answer, "again") && control_await_room (until));
   return status;
 }
 

@@ -55,6 +55,10 @@ int control_result (json_t **answer, char *error, size_t error_size);
 int status_check (const json_t *node, const char *control, const char *volume,
                   char *error, size_t error_size);
 
+/* Pause after an answer with "again".  False: no time is left for another try.
+ */
+bool control_await_room (int64_t until);
+
 /* The kernel says WHO has sent the status; see SO_PASSCRED in unix(7). */
 bool status_sender (const char *control, struct ucred *who);
 

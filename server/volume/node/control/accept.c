@@ -12,14 +12,16 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define TOO_MANY "too many clients on the control socket; try again later"
+/* "again": no request was carried out without its reply. */
+static const char too_many[] =
+    "{\"status\":1,\"again\":true,\"text\":\"too many clients on the control "
+    "socket; try again later\"}";
+static_assert (TL_FAILED == 1);
 
-/* Turn the owner of FD away with one line. */
+/* Turn the owner of FD away with LINE, which is freed. */
 static void
-turn_away (int fd, int status, const char *text)
+turn_away (int fd, char *line)
 {
-  char *line = tl_answer_json (status, text);
-
   if (line) {
     send (fd, line, strlen (line), MSG_DONTWAIT | MSG_NOSIGNAL);
     send (fd, "\n", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -32,9 +34,9 @@ void
 tl_control_seat (struct tl_control_client *client, int fd, bool looks)
 {
   if (client->node->ending)
-    turn_away (fd, TL_FAILED, "the node is shutting down");
+    turn_away (fd, tl_answer_json (TL_FAILED, "the node is shutting down"));
   else if (tl_control_open (client, fd, looks) == -1)
-    turn_away (fd, TL_FAILED, TOO_MANY);
+    turn_away (fd, strdup (too_many));
 }
 
 /* A free place, or else that of the longest idle client.  One that only LOOKS
@@ -66,16 +68,18 @@ accept_client (struct tl_node *node, int fd)
   enum tl_may may = tl_who_may (fd, &node->config);
 
   if (may == TL_MAY_NOTHING) {
-    turn_away (fd, TL_REFUSED,
-               "only root, the node's own user and the group of status-group= "
-               "may use the control socket");
+    turn_away (
+        fd, tl_answer_json (
+                TL_REFUSED,
+                "only root, the node's own user and the group of status-group= "
+                "may use the control socket"));
     return;
   }
   client = find_place (node, may == TL_MAY_LOOK);
   if (!client)
-    turn_away (fd, TL_FAILED, TOO_MANY);
+    turn_away (fd, strdup (too_many));
   else if (client->used) {
-    tl_control_dismiss (client, TL_FAILED, TOO_MANY);
+    tl_control_dismiss (client, strdup (too_many));
     client->heir = fd;
     client->heir_looks = may == TL_MAY_LOOK;
   } else {

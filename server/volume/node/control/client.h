@@ -19,8 +19,7 @@ char *tl_control_status (struct tl_control_client *client, unsigned flags);
 /* Take REPORT, or the changes in that list.  The reply, as above. */
 char *tl_control_report (struct tl_control_client *client, json_t *report);
 
-/* Close CLIENT with one line. */
-void tl_control_dismiss (struct tl_control_client *client, int status,
-                         const char *text);
+/* Close CLIENT with LINE, which is freed. */
+void tl_control_dismiss (struct tl_control_client *client, char *line);
 
 #endif

@@ -326,11 +326,12 @@ tl_control_open (struct tl_control_client *client, int fd, bool looks)
 }
 
 void
-tl_control_dismiss (struct tl_control_client *client, int status,
-                    const char *text)
+tl_control_dismiss (struct tl_control_client *client, char *line)
 {
-  if (!client->closing)
-    send_line (client, tl_answer_json (status, text));
+  if (client->closing)
+    free (line);
+  else
+    send_line (client, line);
   close_client (client);
 }
 
@@ -362,8 +363,10 @@ tl_control_turn (struct tl_node *node)
     if (client->backlog)
       take_lines (client);
     else if (has_stalled (client))
-      tl_control_dismiss (client, TL_TIMED_OUT,
-                          "no complete request arrived in time; connect again");
+      tl_control_dismiss (
+          client, tl_answer_json (
+                      TL_TIMED_OUT,
+                      "no complete request arrived in time; connect again"));
   }
 }
 

@@ -203,6 +203,30 @@ START_TEST (one_connection_carries_changes_until_it_is_dismissed)
 }
 END_TEST
 
+#define EVICTED "{'status':1,'again':true}"
+#define PLAIN "{'command':'status'}"
+
+START_TEST (eviction_is_no_answer_while_there_is_time)
+{
+  struct step script[] = {{true, ASK, EVICTED},
+                          {true, ASK, EVICTED},
+                          {true, ASK, WHOLE ("a")},
+                          {true, PLAIN, EVICTED},
+                          {true, PLAIN, WHOLE ("b")},
+                          {true, PLAIN, "{'status':1}"},
+                          {0}};
+  json_auto_t *status = NULL;
+
+  begin (script);
+  ck_assert (has_role ("a", FOR_EVER));
+  status = status_of (address.sun_path, "v", NULL);
+  ck_assert (status_says (status, "role", "b"));
+  ck_assert_ptr_null (status_of (address.sun_path, "v", NULL));
+  ck_assert (!control_await_room (0));
+  end ();
+}
+END_TEST
+
 /* A late reply would be taken for that of the next request. */
 START_TEST (timeout_fork_and_new_socket_end_a_connection)
 {
@@ -253,5 +277,6 @@ END_TEST
 UNIT_MAIN ("dialog", changes_turn_one_value_into_the_other,
            long_key_is_not_repeated, changes_that_do_not_fit_leave_nothing,
            one_connection_carries_changes_until_it_is_dismissed,
+           eviction_is_no_answer_while_there_is_time,
            timeout_fork_and_new_socket_end_a_connection,
            link_of_another_user_ends_a_connection)
