@@ -99,5 +99,35 @@ def test_unlocks():
     offers(False, False)
 
 
+def cpu(machine):
+    """Of the agent's jobs, in clock ticks."""
+    with open(f'/proc/{machine.agent.pid}/stat') as stat:
+        return sum(map(int, stat.read().rpartition(')')[2].split()[13:15]))
+
+
+def test_cost():
+    """No inspection multiplies the datasets with the clients or the exports."""
+    site = prepared().start()
+    names = [f'tank/home/{n}' for n in range(2000)]
+    has_datasets(site.a, *map(dataset, ['tank/home', *names]))
+
+    def cost(lines):
+        text = ''.join(lines)
+        for machine in site.nodes:
+            machine.write('etc/exports', text)
+        pair.wait_for(lambda: run_check(site.a).returncode == 0, 'ready', 200)
+        before = [cpu(machine) for machine in site.nodes]
+        run_check(site.a)
+        return [cpu(one) - was for one, was in zip(site.nodes, before)]
+
+    plain = cost(f'/{name} 10.0.0.7(rw)\n' for name in names)
+    for lines in ((f'/tank/home 10.0.{n}.7(rw,crossmnt)\n' for n in range(200)),
+                  (f'/tank/home 10.{n // 250}.{n % 250}.0/24(rw)\n'
+                   for n in range(4000))):
+        costs = cost(lines)
+        print(f'  {costs} ticks after {plain}', flush=True)
+        pair.check(max(costs) < 3 * max(plain) + 20, 'the cost has multiplied')
+
+
 if __name__ == '__main__':
-    pair.main(test_serves_some, test_unlocks)
+    pair.main(test_serves_some, test_unlocks, test_cost)

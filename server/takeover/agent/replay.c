@@ -44,19 +44,20 @@ struct pass {
   struct agent *a;
   const struct replay_input *in;
   struct replay_result *out;
+  json_t *before; /* the index in that of IN, by the GUID */
   int lock;
   unsigned mounted;
   bool failed;
   int64_t listing; /* the time that zfs took for that */
 };
 
+/* What the last pass has left of DATASET, or NULL. */
 static const struct left_dataset *
-find (const struct unreplayed *left, const struct dataset *dataset)
+find (const struct pass *pass, const struct dataset *dataset)
 {
-  for (unsigned i = 0; i < left->n; i++)
-    if (strcmp (left->at[i].guid, dataset->guid) == 0)
-      return &left->at[i];
-  return NULL;
+  const json_t *index = json_object_get (pass->before, dataset->guid);
+
+  return index ? &pass->in->before.at[json_integer_value (index)] : NULL;
 }
 
 /* A read-only dataset gets no synchronous writes; it may be a locked backup. */
@@ -89,7 +90,7 @@ may_mount (struct pass *pass)
 static void
 mount (struct pass *pass, const struct dataset *dataset, bool resets)
 {
-  const struct left_dataset *before = find (&pass->in->before, dataset);
+  const struct left_dataset *before = find (pass, dataset);
   struct outcome end;
 
   if (!may_mount (pass)) {
@@ -150,7 +151,7 @@ pass_pool (struct pass *pass, unsigned p)
   for (struct dataset *one = all.at; listed && one < all.at + all.n; one++) {
     enum tl_replay next, otherwise;
 
-    one->facts.replayed = !pass->in->first && !find (&pass->in->before, one);
+    one->facts.replayed = !pass->in->first && !find (pass, one);
     otherwise = tl_replay_next (&one->facts);
     one->facts.exported = exported;
     next = tl_replay_next (&one->facts);
@@ -173,8 +174,14 @@ is_usable (const struct tl_pool_facts *pool)
 static bool
 run_pass (struct agent *a, const void *input, void *result)
 {
-  struct pass pass = {a, input, result, .lock = -1};
+  json_auto_t *before = allocated (json_object ());
+  struct pass pass = {a, input, result, before, .lock = -1};
 
+  /* A dataset that was not found would count as replayed. */
+  for (unsigned i = 0; i < pass.in->before.n; i++)
+    if (json_object_set_new_nocheck (before, pass.in->before.at[i].guid,
+                                     json_integer (i)) == -1)
+      return false;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (is_usable (&a->pool_facts[p]) && !pass_pool (&pass, p))
       return false;

@@ -83,14 +83,6 @@ struct needs {
   json_t *shared;  /* by ZFS; NULL before OpenZFS 2.0, which has no such file */
 };
 
-static void
-add_way (json_t *ways, const char *directory)
-{
-  for (size_t i = strlen (directory); i > 0; i--)
-    if (directory[i] == '/' || !directory[i])
-      json_object_setn_new_nocheck (ways, directory, i, json_true ());
-}
-
 static struct needs
 read_needs (void)
 {
@@ -99,9 +91,9 @@ read_needs (void)
   const char *directory, *client;
   json_t *clients, *options;
 
-  add_way (needs.ways, here.settings.config.serve_nfs ?: "");
+  require_add_way (needs.ways, here.settings.config.serve_nfs ?: "");
   json_object_foreach (exports, directory, clients) {
-    add_way (needs.ways, directory);
+    require_add_way (needs.ways, directory);
     json_object_foreach (clients, client, options)
       if (strstr (json_string_value (options), ",crossmnt,"))
         json_object_set_new_nocheck (needs.crossed, directory, json_true ());

@@ -67,11 +67,10 @@ is_zvol (const struct subject *m, const char *source)
 static bool
 has_path (const struct requiring *r, const char *text)
 {
-  const struct requiring by_name = {.list = r->list};
   AUTO_FREE char *copy = allocated (strdup (text));
 
   for (char *rest = copy, *path; (path = strsep (&rest, ",=:"));)
-    if (require_is_on_pools (&by_name, path))
+    if (require_nearest (r->entrances, path, NULL))
       return true;
   return false;
 }

@@ -40,7 +40,7 @@ void inspect_arbiter (const struct tl_node_config *config,
 void inspect_pools (struct subject *m, struct inspection *into);
 
 /* What a move would break, apart from the requirements.  Setup calls it too. */
-void inspect_hazards (const struct requiring *r);
+void inspect_hazards (const struct requiring *given);
 
 /* A1.  OTHER is of another volume, which reserves its pools. */
 void inspect_arbiter_place (const struct subject *m,

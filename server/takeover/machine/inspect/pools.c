@@ -219,8 +219,12 @@ list_requirements (struct requiring *r)
 }
 
 void
-inspect_hazards (const struct requiring *r)
+inspect_hazards (const struct requiring *given)
 {
+  json_auto_t *entrances = require_entrances (given->list);
+  struct requiring indexed = *given, *r = &indexed;
+
+  indexed.entrances = entrances;
   inspect_fstab (r);
   inspect_firewall (r->m->config, r->into);
   if (!r->list)

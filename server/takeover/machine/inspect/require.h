@@ -28,6 +28,8 @@ struct requiring {
   struct inspection *into; /* its result */
   json_t *list;            /* to be written, or checked */
 
+  json_t *entrances; /* for inspect_hazards: see require_entrances */
+
   int64_t end; /* slow work that remains then is left to the next */
   bool serves; /* the pools are mounted here, and LIST is this machine's */
   bool quiet;  /* a key file that takes too long is no finding */
@@ -58,6 +60,9 @@ bool require_datasets (const struct requiring *r);
 /* The dataset of each mount point; empty for another file system. */
 json_t *require_mounts (void);
 
+/* The part of those that lies below DIRECTORY, or NULL. */
+json_t *require_mounts_below (const char *directory);
+
 /* The dataset that has PATH; empty for another file system. */
 const char *require_mount_of (const char *path);
 const char *require_mount_in (const json_t *points, const char *path);
@@ -72,10 +77,11 @@ void require_key (const struct requiring *r, const char *dataset,
 void require_check_keys (const struct requiring *r, json_t *lacks);
 
 /* FILE is empty unless the key is in a file outside the pools.  Returns the
- * DATASET of the requirement, which may be an earlier one.
+ * DATASET of the requirement, which may be an earlier one.  SEEN has those, by
+ * their FILE.
  */
 const char *require_locked (const struct requiring *r, const char *dataset,
-                            const char *file, const char *format);
+                            const char *file, const char *format, json_t *seen);
 void require_check_locked (const struct requiring *r, json_t *lacks);
 
 /* ---- require_exports.c ---- */
@@ -117,6 +123,9 @@ bool require_is_unresolved (const struct requiring *r, const char *client);
 
 /* ---- require_paths.c ---- */
 
+/* The paths of the mount points and links in LIST, as a new set. */
+json_t *require_entrances (const json_t *list);
+
 /* Does PATH lead into the pools on the machine that serves them? */
 bool require_is_on_pools (const struct requiring *r, const char *path);
 
@@ -135,6 +144,9 @@ json_t *require_entrance (const struct requiring *r, const char *path);
  */
 json_t *require_nearest (const json_t *object, const char *path,
                          const json_t *limits);
+
+/* Add DIRECTORY, and all directories above it, to the set WAYS. */
+void require_add_way (json_t *ways, const char *directory);
 
 /* ---- require_rights.c ---- */
 

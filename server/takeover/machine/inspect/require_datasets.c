@@ -55,6 +55,27 @@ require_mounts (void)
   return points;
 }
 
+json_t *
+require_mounts_below (const char *directory)
+{
+  static json_t *below;
+  const char *point;
+  json_t *dataset;
+
+  if (below)
+    return json_object_get (below, directory);
+  below = json_object ();
+  json_object_foreach (require_mounts (), point, dataset) {
+    AUTO_FREE char *above = allocated (strdup (point));
+
+    for (char *slash; (slash = strrchr (above, '/'));) {
+      *slash = '\0';
+      json_object_set_nocheck (require_member (below, above), point, dataset);
+    }
+  }
+  return json_object_get (below, directory);
+}
+
 const char *
 require_mount_in (const json_t *points, const char *path)
 {
@@ -178,22 +199,10 @@ is_carried (const struct requiring *r, const json_t *row)
          !require_may_mount (r->m);
 }
 
-static bool
-has_export (const struct requiring *r, const json_t *row)
-{
-  const char *point = require_text (row, MOUNTPOINT);
-  const json_t *export;
-
-  FOR_REQUIRED (r->list, "export", export)
-    if (is (export, 1, point) ||
-        host_is_below (require_text (export, 1), point))
-      return true;
-  return !is (row, SHARENFS, "off");
-}
-
+/* WAYS has the exported directories, and all above them. */
 static void
 judge_unmounted (const struct requiring *r, const json_t *all,
-                 const json_t *row)
+                 const json_t *ways, const json_t *row)
 {
   const char *name = require_text (row, NAME),
              *point = require_text (row, MOUNTPOINT);
@@ -201,7 +210,7 @@ judge_unmounted (const struct requiring *r, const json_t *all,
 
   /* The first agent notes the mounts as it finds them. */
   if (note == TL_MOUNT_NO || (r->m->unadopted && is_automatic (row))) {
-    if (has_export (r, row))
+    if (json_object_get (ways, point) || !is (row, SHARENFS, "off"))
       inspect_also (r->into, TL_FINDING_LEFT_UNMOUNTED, "%s", name);
   } else if (stays_locked (r, all,
                            json_object_get (all, require_text (row, ROOT))))
@@ -216,8 +225,8 @@ judge_unmounted (const struct requiring *r, const json_t *all,
 
 /* Would a takeover mount it?  A unit of the user may mount a legacy dataset. */
 static bool
-judge (const struct requiring *r, const json_t *all, const json_t *row,
-       bool shared)
+judge (const struct requiring *r, const json_t *all, const json_t *ways,
+       const json_t *row, bool shared)
 {
   const char *name = require_text (row, NAME), *root = require_text (row, ROOT);
   enum tl_finding finding =
@@ -226,7 +235,7 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
   if (is (row, KEY, "available") && key_file (row))
     require_key (r, name, key_file (row), key_format (row));
   if (is (row, IS_MOUNTED, "no")) {
-    judge_unmounted (r, all, row);
+    judge_unmounted (r, all, ways, row);
     return is_automatic (row) &&
            !stays_locked (r, all, json_object_get (all, root));
   }
@@ -266,7 +275,7 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
 /* Add ROW to the KEYS of require_offers.  MOUNTS: a takeover would mount it. */
 static void
 add_key (const struct requiring *r, const json_t *root, const json_t *row,
-         bool mounts, json_t *keys)
+         bool mounts, json_t *keys, json_t *files)
 {
   const char *key = key_file (root) ?: "",
              *point = require_text (row, MOUNTPOINT);
@@ -275,7 +284,7 @@ add_key (const struct requiring *r, const json_t *root, const json_t *row,
   if (is (row, KEY, "unavailable") && is_automatic (row))
     key = require_locked (r, require_text (row, ROOT),
                           key[0] && require_dataset_of (r->m, key) ? "" : key,
-                          key_format (root));
+                          key_format (root), files);
   value = mounts ? tl_json_string (key) : json_null ();
   json_object_set_new (keys, require_text (row, NAME), value);
   if (is (row, IS_MOUNTED, "no") && !is (row, CANMOUNT, "off") &&
@@ -354,7 +363,9 @@ require_datasets (const struct requiring *r)
 {
   json_auto_t *all = json_object (), *shared = json_object ();
   json_auto_t *keys = json_object (), *sharenfs = json_object ();
+  json_auto_t *ways = json_object (), *locked_files = json_object ();
   json_t *row;
+  const json_t *export;
   bool locked = false;
   const char *name;
 
@@ -366,13 +377,16 @@ require_datasets (const struct requiring *r)
       json_object_set_new (shared, name, json_object ());
   find_unshared (r, all);
   require_exports (r, shared);
+  FOR_REQUIRED (r->list, "export", export)
+    require_add_way (ways, require_text (export, 1));
   json_object_foreach (all, name, row) {
     json_t *directories = json_object_get (shared, name), *value;
     const char *directory;
 
     locked = locked || is (row, KEY, "unavailable");
     add_key (r, json_object_get (all, require_text (row, ROOT)), row,
-             judge (r, all, row, directories != NULL), keys);
+             judge (r, all, ways, row, directories != NULL), keys,
+             locked_files);
     if (!is (row, SHARENFS, "off") &&
         (is (row, IS_MOUNTED, "yes") || is_automatic (row)))
       json_object_set (sharenfs, name, json_array_get (row, MOUNTPOINT));

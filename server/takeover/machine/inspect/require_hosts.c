@@ -99,11 +99,13 @@ resolve (json_t *answers)
 static void
 add_name (const struct requiring *r, json_t *answers, const char *client)
 {
-  const struct cached_answer *last = answers_find (&r->m->cache, client);
+  const struct cached_answer *last;
 
-  if (exports_is_name (client))
-    json_object_set_new (answers, client,
-                         last ? tl_json_string (last->text) : json_null ());
+  if (json_object_get (answers, client) || !exports_is_name (client))
+    return;
+  last = answers_find (&r->m->cache, client);
+  json_object_set_new (answers, client,
+                       last ? tl_json_string (last->text) : json_null ());
 }
 
 void

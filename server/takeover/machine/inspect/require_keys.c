@@ -193,14 +193,13 @@ ask_quietly (const struct requiring *r, question *function, const char *file,
 
 const char *
 require_locked (const struct requiring *r, const char *dataset,
-                const char *file, const char *format)
+                const char *file, const char *format, json_t *seen)
 {
-  const json_t *key;
   int trial;
 
-  FOR_REQUIRED (r->list, "locked", key)
-    if (strcmp (require_text (key, 1), file) == 0)
-      return require_text (key, 2);
+  if (string_in (seen, file))
+    return string_in (seen, file);
+  json_object_set_new_nocheck (seen, file, json_string_nocheck (dataset));
   format = limited (format);
   trial = ask_quietly (r, try_key, file, dataset);
   json_array_append_new (

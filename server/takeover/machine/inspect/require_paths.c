@@ -20,22 +20,25 @@ is_inside_pools (const struct requiring *r, const char *path)
   return require_dataset_of (r->m, dirname (copy));
 }
 
+json_t *
+require_entrances (const json_t *list)
+{
+  json_t *paths = json_object ();
+  const json_t *item;
+
+  FOR_REQUIRED (list, "mountpoint", item)
+    json_object_set_new (paths, require_text (item, 1), json_true ());
+  FOR_REQUIRED (list, "link", item)
+    json_object_set_new (paths, require_text (item, 1), json_true ());
+  return paths;
+}
+
 bool
 require_is_on_pools (const struct requiring *r, const char *path)
 {
-  const json_t *item;
-  size_t i;
-
   if (r->serves)
     return require_dataset_of (r->m, path);
-  json_array_foreach (r->list, i, item) {
-    const char *kind = require_text (item, 0), *place = require_text (item, 1);
-
-    if ((strcmp (kind, "mountpoint") == 0 || strcmp (kind, "link") == 0) &&
-        (strcmp (path, place) == 0 || host_is_below (path, place)))
-      return true;
-  }
-  return false;
+  return require_nearest (r->entrances, path, NULL);
 }
 
 /* Empty, with errno, if PATH is no link. */
@@ -82,6 +85,14 @@ require_nearest (const json_t *object, const char *path, const json_t *limits)
     if (json_object_get (limits, at) || !go_up (at))
       return NULL;
   return json_object_get (object, at);
+}
+
+void
+require_add_way (json_t *ways, const char *directory)
+{
+  for (size_t i = strlen (directory); i > 0; i--)
+    if (directory[i] == '/' || !directory[i])
+      json_object_setn_new_nocheck (ways, directory, i, json_true ());
 }
 
 void
