@@ -19,7 +19,7 @@ progress (const struct volume_status *node)
   double size = (double)node->size;
 
   if (isatty (STDERR_FILENO) && size > 0)
-    fprintf (stderr, "\rcompared %.1f%%, %lld bytes differ ",
+    dprintf (STDERR_FILENO, "\rcompared %.1f%%, %lld bytes differ ",
              (int)(1000 * (double)node->verify.checked / size) / 10.0,
              (long long)node->verify.different);
 }

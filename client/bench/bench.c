@@ -67,8 +67,8 @@ show_progress (const struct bench_result *result, unsigned i)
   char size[32];
 
   if (isatty (STDERR_FILENO))
-    fprintf (stderr, "\r%u of %u: %s, depth %u, connections %u        ", i + 1,
-             result->n_rows, report_size (row, size), row->depth,
+    dprintf (STDERR_FILENO, "\r%u of %u: %s, depth %u, connections %u        ",
+             i + 1, result->n_rows, report_size (row, size), row->depth,
              row->connections);
 }
 
@@ -99,7 +99,7 @@ measure (const struct arguments *arguments, struct bench_result *result,
                        error_size);
   }
   if (isatty (STDERR_FILENO))
-    fprintf (stderr, "\r%60s\r", "");
+    dprintf (STDERR_FILENO, "\r%60s\r", "");
   if (status == TL_DONE && result->link.n)
     link_measure_awake (address, &options->sizes, ping, &result->link);
   if (status == TL_DONE && result->rdma.n)

@@ -5,6 +5,7 @@
 #include "lib/say.h"
 
 #include "lib/exit.h"
+#include "lib/printable.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -29,6 +30,7 @@ main (int argc, char **argv)
   struct arguments arguments;
   char error[1024];
 
+  printable_begin ();
   if (!fill_streams ())
     return command_complain (TL_FAILED, "cannot open /dev/null: %m");
   if (arguments_parse (&arguments, argc, argv, error, sizeof error) == -1)

@@ -4,6 +4,7 @@
 #include "query/status.h"
 
 #include "rules/findings.h"
+#include "lib/say.h"
 
 #include <math.h>
 #include <stdcountof.h>
@@ -19,13 +20,12 @@ static void
 label (const struct writer *w, const char *before, const char *name,
        const char *value)
 {
+  char clean[1024];
+
   fprintf (w->stream, "%s%s=\"", before, name);
-  for (; *value; value++)
-    if (*value == '\n')
-      fputs ("\\n", w->stream);
-    else
-      fprintf (w->stream, *value == '"' || *value == '\\' ? "\\%c" : "%c",
-               *value);
+  /* The format has no \u, which standard output would write. */
+  for (const char *at = control_clean (value, clean, sizeof clean); *at; at++)
+    fprintf (w->stream, *at == '"' || *at == '\\' ? "\\%c" : "%c", *at);
   fputc ('"', w->stream);
 }
 

@@ -26,7 +26,8 @@ void
 command_show (const struct arguments *arguments, const json_t *node,
               FILE *stream)
 {
-  if (!arguments->given[OPTION_VERBOSE] && isatty (fileno (stream)))
+  if (!arguments->given[OPTION_VERBOSE] && stream == stdout &&
+      isatty (STDOUT_FILENO))
     show_brief (node, stream);
   else
     show_status (node, stream);

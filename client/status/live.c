@@ -1,6 +1,7 @@
 #include "status/live.h"
 #include "query/control.h"
 #include "status/show.h"
+#include "lib/printable.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -209,8 +210,11 @@ live_show (struct live *live, json_t *node, int64_t now, unsigned width,
 void
 live_hide (struct live *live, FILE *stream)
 {
+  char up_and_clear[32];
+
+  snprintf (up_and_clear, sizeof up_and_clear, "\033[%uA\033[J", live->lines);
   if (live->lines)
-    fprintf (stream, "\033[%uA\033[J", live->lines); /* up, and clear below */
+    printable_control (stream, up_and_clear);
   live->lines = 0;
 }
 

@@ -15,6 +15,7 @@
 #include "config/addresses.h"
 #include "rdma/verbs.h"
 #include "lib/manager.h"
+#include "lib/line.h"
 #include "node/node.h"
 #include "status/keys.h"
 
@@ -61,10 +62,12 @@ twinlog_unload (void)
 static void
 cannot_start (const char *why)
 {
+  char clean[1024];
+
   if (tl_log_in_journal ())
     tl_log (TL_ERROR, "error: %s", why);
   else
-    nbdkit_error ("%s", why);
+    nbdkit_error ("%s", tl_copy_printable (why, clean, sizeof clean, true));
 }
 
 static int
@@ -243,7 +246,8 @@ twinlog_open (int readonly)
   if (name && name[0] && strcmp (name, parameters.config.volume) != 0) {
     nbdkit_error ("a client asked for the export \"%s\"; there are \"\" and "
                   "\"%s\"",
-                  name, parameters.config.volume);
+                  tl_copy_printable (name, why, sizeof why, false),
+                  parameters.config.volume);
     return NULL;
   }
   client = tl_node_admit (node, why, sizeof why);

@@ -1,6 +1,7 @@
 #include "ocf/ocf.h"
 #include "lib/clock.h"
 #include "lib/options.h"
+#include "lib/printable.h"
 #include "query/control.h"
 
 #include "core/view.h"
@@ -146,6 +147,7 @@ ocf_main (int argc, char **argv, const char *meta_data,
   struct option_reader reader = {.program = "twinlog", .rest = argv + 1};
   enum option_token token = option_next (&reader);
 
+  printable_begin ();
   if (token == TOKEN_VERSION)
     return option_answer (&reader, token);
   if (strcmp (word, "meta-data") == 0) {

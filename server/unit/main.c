@@ -5,6 +5,7 @@
 #include "lib/host.h"
 #include "lib/options.h"
 #include "lib/record.h"
+#include "lib/printable.h"
 #include "serve/serve.h"
 
 #include "resources/size.h"
@@ -127,6 +128,7 @@ main (int argc, char **argv)
   struct tl_parameters parameters = {0};
   int status;
 
+  printable_begin ();
   if (n == 3 && strcmp (command, "prepare") == 0)
     status = prepare (&parameters, file, words[2], false);
   else if (n == 3 && strcmp (command, "reload") == 0)

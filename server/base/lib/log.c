@@ -1,5 +1,6 @@
 #include "lib/log.h"
 #include "lib/clock.h"
+#include "lib/line.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -132,16 +133,17 @@ tl_vlog (enum tl_level level, const char *format, va_list arguments)
   int error = errno;
 
   vsnprintf (text, sizeof text, format, arguments);
-  for (char *at = text; setup.one_line && *at; at++)
-    if ((unsigned char)*at < ' ' || *at == 127)
-      *at = '?';
+  if (setup.one_line)
+    tl_copy_printable (text, text, sizeof text, false);
   if (setup.dry_run && level < TL_NOTICE)
     level = TL_NOTICE;
   if (setup.retries && recent && (level == TL_ERROR || level == TL_WARNING) &&
       is_repetition (level, text))
     level = TL_INFO;
-  for (const char *line; (line = strsep (&rest, "\n"));)
+  for (char *line; (line = strsep (&rest, "\n"));) {
+    tl_one_line (line);
     put_line (level, line, line == text);
+  }
   errno = error;
 }
 

@@ -30,7 +30,7 @@ struct tl_log_setup {
   enum tl_log_route route;
   const char *stderr_name, *syslog_name; /* begins a message, with a colon */
   int facility;                          /* instead of that of openlog */
-  bool one_line; /* each control character becomes a '?' */
+  bool one_line; /* newlines and tabs become a '?' too */
   bool dry_run;  /* no message is above TL_NOTICE */
   /* A warning or error that this process or its forks keep repeating has its
    * level once an hour, and TL_INFO in between.
@@ -43,7 +43,9 @@ struct tl_log_setup {
  */
 void tl_log_open (const struct tl_log_setup *setup);
 
-/* Each line of the message gets LEVEL.  errno is preserved. */
+/* Each line of the message gets LEVEL, and a '?' for each character that is not
+ * printable.  errno is preserved.
+ */
 void tl_log (enum tl_level level, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 void tl_vlog (enum tl_level level, const char *format, va_list arguments)

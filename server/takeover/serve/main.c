@@ -2,6 +2,7 @@
 #include "serve/serve.h"
 #include "lib/host.h"
 #include "lib/options.h"
+#include "lib/printable.h"
 #include "query/volume.h"
 #include "serve/nfs.h"
 #include "serve/units.h"
@@ -153,6 +154,7 @@ main (int argc, char **argv)
   unsigned n = option_read_all (&reader, words, 2);
   const char *file = words[1], *command = n == 2 && file[0] ? words[0] : "";
 
+  printable_begin ();
   tl_log_open (
       &(struct tl_log_setup){.stderr_name = "twinlog-serve", .retries = true});
   if (words[0][0] && strcmp (basename (argv[0]), GENERATOR) == 0)

@@ -4,6 +4,7 @@
 #include "words.h"
 
 #include "state/state.h"
+#include "lib/printable.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,6 +145,7 @@ main (int argc, char **argv)
                         .commands = commands};
   struct setup setup = {0};
 
+  printable_begin ();
   words_take (&words, argv);
   if (given.json && !words_command_is (&words, "status"))
     arbiter_fail ("only status has --json; see twinlog-arbiter-disk --help");

@@ -12,6 +12,7 @@
 
 #include "lib/exit.h"
 #include "lib/line.h"
+#include "lib/printable.h"
 #include "arbiter/rules/seed.h"
 #include "resources/size.h"
 #include "resources/arbiter_call.h"
@@ -272,6 +273,7 @@ main (int argc, char **argv)
                                  .options = options,
                                  .rest = argv + 1};
 
+  printable_begin ();
   if (option_read_all (&reader, &volume, 1) != 1)
     arbiter_fail ("name one volume" HELP);
   settings_check_name (volume, "volume");

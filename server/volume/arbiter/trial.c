@@ -4,6 +4,7 @@
  */
 #include "trial.h"
 #include "lib/options.h"
+#include "lib/printable.h"
 
 #include "config/typed.h"
 
@@ -292,6 +293,7 @@ main (int argc, char **argv)
 {
   unsigned rounds = take_options (argv), killed = 0;
 
+  printable_begin ();
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status is lost */
   setvbuf (stdout, NULL, _IOLBF, 0);
   find_scratch ();

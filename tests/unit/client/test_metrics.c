@@ -31,7 +31,7 @@ START_TEST (labels_are_escaped)
 
   ck_assert_str_eq (text, "# HELP twinlog_up Whether the node answers.\n"
                           "# TYPE twinlog_up gauge\n"
-                          "twinlog_up{volume=\"a\\\"b\\\\c\\nd\"} 0\n");
+                          "twinlog_up{volume=\"a\\\"b\\\\c?d\"} 0\n");
   free (text);
 }
 END_TEST

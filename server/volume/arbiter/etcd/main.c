@@ -5,6 +5,7 @@
 #include "arbiter/words.h"
 
 #include "lib/line.h"
+#include "lib/printable.h"
 
 #define CONFIG "/etc/twinlog/etcd/config"
 #define TIMEOUT 9 /* seconds; below the arbiter-timeout= of the manual */
@@ -77,6 +78,7 @@ main (int argc, char **argv)
   int64_t timeout;
   int status;
 
+  printable_begin ();
   words_take (&words, argv);
   timeout = words_timeout (seconds, TIMEOUT);
   task.volume = words.word[1];

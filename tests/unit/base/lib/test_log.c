@@ -1,5 +1,6 @@
-/* server/base/lib/log.c */
+/* server/base/lib/log.c and printable.c */
 #include "lib/log.h"
+#include "lib/printable.h"
 #include "unit.h"
 
 #include <errno.h>
@@ -62,6 +63,39 @@ START_TEST (each_line_has_the_level)
 }
 END_TEST
 
+/* ESC, CSI, a bidirectional override, and a character that is cut short. */
+#define ODD "\033[2J\302\233\342\200\256\342\200"
+
+START_TEST (no_message_has_a_control_character)
+{
+  redirect ();
+  tl_log_open (&(struct tl_log_setup){0});
+  tl_log (TL_ERROR, "\tM\303\274ller\n" ODD "\r");
+  ck_assert_str_eq (logged (), "\tM\303\274ller\n?[2J?????\n");
+}
+END_TEST
+
+START_TEST (no_stream_passes_a_control_character)
+{
+  FILE *real[] = {stdout, stderr};
+  int output = dup (STDOUT_FILENO);
+
+  redirect ();
+  dup2 (STDERR_FILENO, STDOUT_FILENO);
+  printable_begin ();
+  printf ("\t" ODD "\n");
+  printable_control (stdout, "\033[J");
+  /* This stream has no buffer, so each character comes in parts. */
+  for (const char *at = "\303\274\r\377" ODD "."; *at; at++)
+    fputc (*at, stderr);
+  stdout = real[0];
+  stderr = real[1];
+  dup2 (output, STDOUT_FILENO);
+  ck_assert_str_eq (logged (), "\t\\u001b[2J\\u009b\\u202e?\n\033[J"
+                               "\303\274\\u000d?\\u001b[2J\\u009b\\u202e?.");
+}
+END_TEST
+
 START_TEST (only_the_journal_gets_levels)
 {
   open_journal ((struct tl_log_setup){0});
@@ -112,4 +146,6 @@ START_TEST (lasting_fault_warns_hourly)
 END_TEST
 
 UNIT_MAIN ("log", each_line_has_the_level, only_the_journal_gets_levels,
-           dry_run_does_not_warn, lasting_fault_warns_hourly)
+           no_message_has_a_control_character,
+           no_stream_passes_a_control_character, dry_run_does_not_warn,
+           lasting_fault_warns_hourly)
