@@ -1,6 +1,8 @@
 """The check names each fault that stops the services, and small defects stop
 nothing.  The daemons are stand-ins; the resolver is the real one."""
 
+import time
+
 from lib import pair
 from lib.pair import check, contains, equal
 from lib.serving import (CLIENTS, FLOATING, NFSD, SCRIPT, STATE, WAIT, prepared,
@@ -64,12 +66,14 @@ if os.system('cmp -s {ETAB}.new {ETAB}'):
     os.rename('{ETAB}.new', '{ETAB}')
 sys.exit(status)'''
 # It answers with the code in /run/rcode, and is silent without that file.
-NAME_SERVER = """import os, socket
+NAME_SERVER = """import os, socket, time
 server = socket.socket(type=socket.SOCK_DGRAM)
 server.bind(('127.0.0.1', 53))
 print(flush=True)
 while True:
     query, sender = server.recvfrom(512)
+    with open('/run/queries', 'a') as queries:
+        print(time.time(), file=queries)
     if os.path.exists('/run/rcode'):
         flags = bytes((0x81, 0x80 | int(open('/run/rcode').read() or 2)))
         server.sendto(query[:2] + flags + query[4:], sender)"""
@@ -203,6 +207,12 @@ def test_bad_export():
     check(not server.has(OWN), 'the file outlives the server')
 
 
+def test_control_characters():
+    server = with_exportfs()
+    server.write('/etc/exports', '/a *(sqash\x1b[2J\x9b\u202e)\n')
+    server.refuses('check', r'sqash\u001b[2J\u009b\u202e')
+
+
 def test_judged_by_result():
     """A withdrawn export is missing too, but is not restored."""
     server = with_exportfs()
@@ -212,7 +222,8 @@ def test_judged_by_result():
     reports(server, 'nfs', 'partial=yes', '/b is not exported to *')
     server.write(ETAB, '/c *(rw)\n')
     pair.stays(lambda: '/a' not in read(server, ETAB), 3, 'it is restored')
-    sh(server, 'rm /run/ignored; touch -d yesterday /run/twinlog-nfs/exports')
+    sh(server, 'rm /run/ignored;'
+       ' touch -d yesterday /run/twinlog-nfs/exports /etc/exports')
     reports(server, 'nfs', 'state=up')
     exports(server, '/a *(rw)', '/b *(rw)')
     server.write(ETAB, '/a *(rw)\n')
@@ -271,8 +282,13 @@ def with_guest(network):
 
 
 def test_name_server():
-    """Two servers wait side by side for the lookup of each minute."""
+    """Three servers wait side by side for the lookup of each minute."""
     network = '/a 192.0.2.0/24(rw)'
+    stale = with_guest(network)
+    stale.write('/run/rcode', NXDOMAIN)
+    sh(stale, 'sed -i s/guest/gone/ /etc/exports')
+    stale.serve('reload-nfs')
+    began = time.time()
     deleted, server = with_guest(network), with_guest(network)
     deleted.write('/run/rcode', NXDOMAIN)
 
@@ -315,9 +331,30 @@ def test_name_server():
     exports(deleted, network)
     equal(read(deleted, f'{STATE}/hosts'), '{}', 'the stored addresses')
 
+    # A lasting fault is looked up once a minute; a former client is pruned.
+    time.sleep(max(0, began + 35 - time.time()))
+    asked = [float(at) - began for at in read(stale, '/run/queries').split()]
+    rounds = [at for last, at in zip(asked, asked[1:]) if at > last + 3]
+    check(sum(at < 60 for at in rounds) <= 2, f'lookups at {rounds}')
+    equal(read(stale, f'{STATE}/hosts'), '{}', 'the former client')
+
+
+def test_late_export():
+    """A name that is not exported now stays while it could not be learned."""
+    network = '/a 192.0.2.0/24(rw)'
+    server = with_guest(network)
+    pair.wait_for(lambda: server.has(f'{STATE}/hosts'), 'a lookup', WAIT)
+    server.write('/run/rcode', SERVFAIL)
+    server.write('/etc/exports', f'{network}\n')
+    server.write('/etc/hosts', '')
+    server.serve('reload-nfs')
+    pair.wait_for(lambda: server.has('/run/queries'), 'a last lookup', WAIT)
+    pair.stays(lambda: 'guest' in read(server, f'{STATE}/hosts'), 2,
+               'the name is forgotten')
+
 
 if __name__ == '__main__':
     pair.main(test_refusals, test_state_at_start, test_state_while_serving,
               test_damaged_database, test_without_recorders,
-              test_bad_export, test_judged_by_result, test_newer_systems,
-              test_name_server)
+              test_bad_export, test_control_characters, test_judged_by_result,
+              test_newer_systems, test_name_server, test_late_export)

@@ -13,6 +13,7 @@
 #include "file/replace.h"
 
 #include <ctype.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -31,7 +32,7 @@
 struct plan {
   struct nfs_hosts hosts;
   struct export_lines lines;
-  bool tried; /* LINES have BAD */
+  json_t *spoiled; /* the directories with a BAD line; NULL: not tried */
   int lock;
 };
 
@@ -51,25 +52,28 @@ end (struct plan *plan)
 {
   nfs_hosts_clear (&plan->hosts);
   exports_clear (&plan->lines);
+  json_decref (plan->spoiled);
   close (plan->lock);
 }
 
 static void
 try_lines (struct plan *plan)
 {
-  if (!plan->tried)
-    exports_try (&plan->lines);
-  plan->tried = true;
+  if (plan->spoiled)
+    return;
+  exports_try (&plan->lines);
+  plan->spoiled = allocated (json_object ());
+  FOR_EXPORT_LINES (line, &plan->lines)
+    if (line->bad)
+      json_object_set_new_nocheck (plan->spoiled, line->directory,
+                                   json_true ());
 }
 
 /* Its other lines may give the client of a bad line more than was meant. */
 static bool
 is_spoiled (const struct plan *plan, const struct export_line *line)
 {
-  FOR_EXPORT_LINES (other, &plan->lines)
-    if (other->bad && strcmp (other->directory, line->directory) == 0)
-      return true;
-  return false;
+  return json_object_get (plan->spoiled, line->directory);
 }
 
 static void
@@ -277,7 +281,7 @@ apply (struct plan *plan, bool hurry, int64_t retries)
     json_object_update (plan->hosts.unresolved, names);
     status = export_all (plan, how);
   }
-  if (!plan->tried && (status != 0 || find_lacking (plan, advice))) {
+  if (!plan->spoiled && (status != 0 || find_lacking (plan, advice))) {
     try_lines (plan);
     if (find_lacking (plan, advice))
       status = export_all (plan, how);
@@ -349,6 +353,21 @@ nfs_exports_repair (const struct serve_config *config, bool changed)
     store_record (json_pack ("{s:O*, s:o, s:i}", "cause", before, "result",
                              fault ("an export is missing", advice, true),
                              "retries", RETRIES));
+}
+
+int64_t
+nfs_exports_edits (void)
+{
+  AUTO (globfree) glob_t files = {0};
+  int64_t sum = 0;
+  struct stat is;
+
+  glob ("/etc/{hosts,exports,exports.d/*.exports}", GLOB_BRACE, NULL, &files);
+  for (size_t i = 0; i < files.gl_pathc; i++)
+    if (strcmp (files.gl_pathv[i], OWN_EXPORTS) != 0 &&
+        stat (files.gl_pathv[i], &is) == 0)
+      sum += is.st_ctim.tv_sec + is.st_ctim.tv_nsec + is.st_size;
+  return sum;
 }
 
 const char *

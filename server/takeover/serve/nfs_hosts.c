@@ -105,6 +105,27 @@ look_up (struct nfs_hosts *hosts, struct run how)
   }
 }
 
+/* Drop the names that have left the exports.  Their dataset may only be late,
+ * so a name goes only if the name service would answer for it now.
+ */
+static void
+prune (const struct nfs_hosts *hosts)
+{
+  AUTO (nfs_hosts_clear)
+  struct nfs_hosts left = {.names = json_object (),
+                           .known = json_incref (hosts->known)};
+  const char *name;
+  json_t *value;
+
+  json_object_foreach (hosts->known, name, value)
+    if (!json_object_get (hosts->names, name))
+      json_object_set_new (left.names, name, json_true ());
+  look_up (&left, (struct run){.limit = NFS_DNS_LIMIT});
+  json_object_foreach (left.names, name, value)
+    if (!json_object_get (left.unresolved, name))
+      json_object_del (hosts->known, name);
+}
+
 static json_t *
 load_known (int state)
 {
@@ -126,6 +147,8 @@ nfs_hosts_look_up (const struct serve_config *config, bool hurry)
 
   look_up (&hosts, hurry ? (struct run){.env = NFS_QUICK_DNS, .limit = 12000}
                          : (struct run){.limit = NFS_DNS_LIMIT});
+  if (!hurry && !hosts.silent)
+    prune (&hosts);
   text = json_dumps (hosts.known, 0);
   /* After a failure the file still differs, so the next call writes it. */
   if (text && !json_equal (before, hosts.known))
