@@ -221,6 +221,31 @@ def test_spools():
     equal(imports(site), [' -f -N'], 'the imports')
 
 
+def test_spools_lack_label():
+    """Their checkpoints are older than zpool add."""
+    site = Site(spool=True, deadline=5).start()
+    spooled(site)
+    site.a.node.connect().pwrite(b'1', 0)
+    site.blackout()
+    both_refuse(site, 'restored', 'was restored')
+    active = pair.wait_for(
+        lambda: next((machine for machine in site.nodes
+                      if machine.node.get('may-accept-loss')), None),
+        'the advice', WAIT)
+    for machine in site.nodes:
+        machine.write('fail-import', '')  # ZFS misses the log
+    active.run(*ACCEPT, expect=FAILED)
+    active.says('is not imported')
+    active.run('acknowledge-loss')
+    active.stop_agent()
+    active.follow()
+    pair.stays(lambda: all('tank' in machine.read(POOLS)
+                           and 'forgetting' not in machine.read('said')
+                           for machine in site.nodes), 5, 'the pool is known')
+    active.node.twinlog('wait', '--for', 'Served', '--timeout', '0',
+                        expect=pair.TIMED_OUT)
+
+
 def test_peer_has_saved_copy():
     """After a clean shutdown, the arbiter delays the node that has the data."""
     site = Site(deadline=5, write_through='off').start()
@@ -396,4 +421,5 @@ if __name__ == '__main__':
               test_pool_lives, test_record_outlives_its_machine,
               test_outdated_pools, test_no_pool, test_usage,
               test_late_agent, test_late_report, test_failed_export,
-              test_peer_has_saved_copy, test_only_name)
+              test_peer_has_saved_copy, test_only_name,
+              test_spools_lack_label)

@@ -1,5 +1,5 @@
 /* Which pools have their log on the volume, and where they are (T8). */
-#include "agent/agent.h"
+#include "agent/loss.h"
 #include "lib/cleanup.h"
 
 #include <ctype.h>
@@ -178,6 +178,20 @@ pools_as_subject (struct agent *a)
   return subject;
 }
 
+/* A spool's checkpoint may be older than the log's label.  So after an accepted
+ * loss, a missing label says nothing until the pool has been imported again.
+ */
+static bool
+label_may_be_lost (const struct agent *a, unsigned p)
+{
+  char text[LOSS_SIZE];
+
+  return a->facts.node.mark.kind == TL_MARK_NONE &&
+         (loss_read (RECORD_LOSS, text) ||
+          loss_read (RECORD_PEER_LOSS, text)) &&
+         !machine_has_record (RECORD_SERIAL, a->pools[p].is.guid);
+}
+
 void
 pools_keep_labelled (struct agent *a, const struct scan *log)
 {
@@ -188,6 +202,9 @@ pools_keep_labelled (struct agent *a, const struct scan *log)
                        a->facts.node.mark.kind != TL_MARK_NONE;
     if (!pool->unlabelled || pool->place != TL_POOL_AWAY ||
         pool->memory.marked || tl_takeover_remembers (&a->facts, pool))
+      continue;
+    pool->memory.marked = label_may_be_lost (a, p);
+    if (pool->memory.marked)
       continue;
     tl_log (TL_NOTICE, "forgetting pool %s: the volume does not name it",
             a->pools[p].is.name);
