@@ -6,7 +6,7 @@ import socket
 import time
 from pathlib import Path
 
-from lib import agents, pair
+from lib import agents, file_disks, pair
 from lib.pair import DONE, FAILED, TIMED_OUT, UNREACHABLE, USAGE, check, equal
 from lib.verdicts import prepared, run_check, verdict
 
@@ -201,6 +201,25 @@ def test_mistakes():
     equal(plain.a.node.get('write-through'), None, 'the key')
 
 
+def test_ninth_pool():
+    """The check names it beforehand, and no log goes offline in vain."""
+    site = prepared().start()
+    a, b = site.nodes
+    logs = site.log_vdevs()
+    for n in range(2, 10):
+        name, guid = f'pool{n}', 2000 + n
+        file_disks.make_pool(site.shelf, name, guid, 'raidz', 3)
+        a.write(f'{agents.LOG}-part{n}', file_disks.log_label(name, guid))
+        logs.append({**logs[0], 'path': f'LOG-part{n}', 'pool': str(guid),
+                     'guid': f'{guid}999'})
+        site.set_log_vdevs(logs)
+        a.zpool('import', '-f', '-d', site.shelf, name)
+    pair.wait_for(lambda: 'more than 8 pools' in run_check(b).stdout,
+                  'the warning', 3 * agents.WAIT)
+    says(a, 'write-through slog0 on', FAILED, 'more than 8 pools')
+    equal(a.told('zpool offline'), 0, 'offlines')
+
+
 if __name__ == '__main__':
     pair.main(test_requests, test_cut_link, test_lost_arbiter,
-              test_blank_volume, test_mistakes)
+              test_blank_volume, test_mistakes, test_ninth_pool)

@@ -212,18 +212,15 @@ ask_node (struct change *c, struct tl_operation operation)
   return end.status == TL_DONE || explain (c, end.text);
 }
 
+/* The rules have checked that the pools fit. */
 static bool
 mark (struct change *c)
 {
   struct tl_operation drain = {.command = TL_CMD_DRAIN, .stamp = c->node.stamp};
 
-  for (unsigned i = 0; i < c->imports.n; i++) {
-    if (!c->imports.pools[i].uses_log)
-      continue;
-    if (drain.mark.n_pools == TL_MARK_POOLS)
-      return explain (c, "too many pools");
-    drain.mark.pools[drain.mark.n_pools++] = c->imports.pools[i].guid;
-  }
+  for (unsigned i = 0; i < c->imports.n; i++)
+    if (c->imports.pools[i].uses_log)
+      drain.mark.pools[drain.mark.n_pools++] = c->imports.pools[i].guid;
   return ask_node (c, drain);
 }
 

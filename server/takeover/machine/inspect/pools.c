@@ -4,6 +4,7 @@
 #include "machine/disks/beside.h"
 #include "lib/cleanup.h"
 #include "lib/clock.h"
+#include "rules/write_through.h"
 
 #include <string.h>
 
@@ -252,6 +253,10 @@ inspect_pools (struct subject *m, struct inspection *into)
   if (!suspended)
     inspect_zfs (into);
   inspect_disks (m, into);
+  if (m->facts->n_pools > TL_MARK_POOLS)
+    snprintf (into->offline_warning, sizeof into->offline_warning,
+              "write-through cannot begin, because %s",
+              tl_obstacle_text (TL_OBSTACLE_TOO_MANY_POOLS));
   for (unsigned p = 0; p < m->facts->n_pools; p++) {
     inspect_importers (m->pools[p], into);
     if (m->facts->pools[p].place == TL_POOL_HERE && !suspended)
