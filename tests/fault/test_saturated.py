@@ -81,7 +81,7 @@ def test_advice():
     pair.check('warning' not in check(a, 786432), 'check warns at once')
     until_saturated(load)
 
-    advice = ['logbias=throughput', 'compress=auto']
+    advice = ['use a faster link', 'compress=auto']
     contains(a.twinlog('status', expect=pair.DONE).stdout,
              ['link: saturated', *advice], 'status')
     contains(check(a, 786432), ['# warning: the replication link was saturated',
