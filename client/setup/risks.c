@@ -71,7 +71,6 @@ look (const struct setup_job *job)
           config->spool && (lines_value (&job->lines, TL_KEY_SPOOL, NULL) ||
                             lines_value (&job->lines, TL_KEY_SPOOL, peer)),
       .lossless = config->spool_lag == 0 && config->spool_required,
-      .through_always = config->write_through == TL_WRITE_THROUGH_ALWAYS,
       .accepts_loss = config->accepts_loss,
       .requires_tls = config->tls.mode == TL_TLS_REQUIRE,
       .one_link = find_only_link (config),
@@ -136,10 +135,6 @@ setup_name_risks (const struct setup_job *job)
   puts ("\nWhat can still go wrong:");
   if (HAS (risks, TL_RISK_LOSS))
     print_power (job, facts.spools, risks);
-  if (HAS (risks, TL_RISK_WAITS_FOR_SPOOL))
-    puts ("- If a machine crashes while its peer is away, the pool waits for "
-          "that machine's\n  spool.  With write-through=always, either machine "
-          "can serve alone.");
   if (HAS (risks, TL_RISK_NFS_STAYS))
     print_nfs (config, facts.open);
   if (HAS (risks, TL_RISK_ONE_LINK))

@@ -88,7 +88,8 @@ def starts_alone(machine):
 
 
 def test_one_copy():
-    site = Site(deadline=5).start()
+    """A spool makes no difference."""
+    site = Site(deadline=5, spool=True).start()
     site.b.power_cut()
     equal(reaches(site.a, 'on')['cause'], 'one-copy', 'the cause')
     equal(site.logs(), ['OFFLINE'], 'the logs')
@@ -97,6 +98,7 @@ def test_one_copy():
     is_back(site.a)
     equal(changes(site.a), [f'offline tank {LEAF}', f'offline -t tank {LEAF}',
                             f'online tank {LEAF}'], 'the commands')
+    equal(site.a.read('said').count('changing to write-through'), 1, 'changes')
 
 
 def test_arbiters():
@@ -278,6 +280,10 @@ def test_move():
     equal((b.has(), drained(b)), (True, True), 'the pool and the mark on b')
     (a.root / REQUEST).unlink()
     is_back(b)
+    a.write('told', '')
+    b.run('move', '--force')
+    reaches(a, 'off')
+    equal(changes(a), [], 'the changes in a plain move')
 
 
 def test_poweroff():
@@ -333,7 +339,7 @@ def test_slow_takeover():
 
 
 def test_shutdown():
-    """A machine that stops does not go back.  A spool needs no change."""
+    """A machine that stops does not go back.  "auto" means "always"."""
     a = Site(deadline=5).start().a
     a.run('pools prepare')
     equal(changes(a), [], 'changes without a shutdown')
@@ -341,8 +347,8 @@ def test_shutdown():
     a.run('pools prepare')
     reaches(a, 'on', 'node')
     for parameters, expected in (
-            ({'write_through': 'off'}, False), ({'spool': True}, False),
-            ({'spool': True, 'write_through': 'always'}, True)):
+            ({'write_through': 'off'}, False), ({'spool': True}, True),
+            ({'spool': True, 'write_through': 'auto'}, True)):
         other = Site(deadline=5, **parameters).start().a
         begin_shutdown(other)
         other.run('pools prepare')

@@ -78,9 +78,8 @@ def test_remedies():
     site.words[site.words.index('state=~/node.state')] = state
 
     text = risks(a, *site.words, spool, 'spool-lag=2', 'on-hang=warn')
-    contains(text, ['up to 2 s', 'until root', accept, 'write-through=always'],
-             'with a spool')
-    lacks(text, 'spool=', 'hangs')
+    contains(text, ['up to 2 s', 'until root', accept], 'with a spool')
+    lacks(text, 'spool=', 'hangs', 'write-through')
     contains(risks(a, *site.words, spool.replace('=', '@a=')),
              ['last seconds'], 'with one spool')
     lacks(risks(a, *site.words, spool, 'spool-lag=0',

@@ -11,7 +11,6 @@ tl_setup_risks (const struct tl_risk_facts *f)
       [TL_RISK_OUTAGE] = waits,
       [TL_OFFER_SPOOL] = f->open && !f->spools,
       [TL_OFFER_ACCEPT] = f->open && waits,
-      [TL_RISK_WAITS_FOR_SPOOL] = f->spools && !f->through_always,
       [TL_RISK_NFS_STAYS] = f->exports && !f->nfs_is_ours,
       [TL_RISK_ONE_LINK] = f->one_link,
       [TL_RISK_RESET] = true,

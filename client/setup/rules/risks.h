@@ -5,10 +5,9 @@
 #define TWINLOG_SETUP_RULES_RISKS_H
 
 struct tl_risk_facts {
-  bool spools;         /* both nodes have one */
-  bool lossless;       /* spool-lag=0, and a failed spool is not bypassed */
-  bool through_always; /* write-through=always */
-  bool accepts_loss;   /* on-log-loss=accept */
+  bool spools;       /* both nodes have one */
+  bool lossless;     /* spool-lag=0, and a failed spool is not bypassed */
+  bool accepts_loss; /* on-log-loss=accept */
   bool requires_tls;
   bool one_link;    /* replication has no port apart from a link to clients */
   bool exports;     /* the pool has NFS exports */
@@ -22,7 +21,6 @@ enum tl_risk {
   TL_RISK_OUTAGE, /* ... and the pair then waits for root */
   TL_OFFER_SPOOL,
   TL_OFFER_ACCEPT,
-  TL_RISK_WAITS_FOR_SPOOL, /* after the crash of a machine without its peer */
   TL_RISK_NFS_STAYS,
   TL_RISK_ONE_LINK,
   TL_RISK_RESET,

@@ -194,13 +194,12 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
                             .type = TL_TYPE_TEXT, .field = FIELD (serve_check),
                             .reload = TL_LIVE, .command = true},
     [TL_KEY_WRITE_THROUGH] =
-        {"write-through", "auto|always|off",
-         "Take ZFS logs offline while one copy exists (auto).",
+        {"write-through", "always|off",
+         "Take ZFS logs offline while one copy exists (always).",
          .type = TL_TYPE_WORD, .field = FIELD (write_through),
-         WORDS ([TL_WRITE_THROUGH_AUTO] = "auto",
-                [TL_WRITE_THROUGH_ALWAYS] = "always",
-                [TL_WRITE_THROUGH_OFF] = "off"),
-         .shown = TL_IF_TAKEOVER},
+         WORDS ([TL_WRITE_THROUGH_ALWAYS] = "always", [TL_WRITE_THROUGH_OFF] =
+                                                          "off"),
+         .parse = tl_parse_write_through, .shown = TL_IF_TAKEOVER},
     [TL_KEY_LOG_LOSS] = {"on-log-loss", "wait|accept",
                          "After both nodes have lost the last writes (wait).",
                          .type = TL_TYPE_WORD, .field = FIELD (accepts_loss),

@@ -83,7 +83,7 @@ const char *tl_parse_value (struct tl_parameters *p, enum tl_key key,
                             const char *text, char *space, size_t space_size);
 tl_parse tl_parse_size, tl_parse_resync_rate, tl_parse_status_group,
     tl_parse_nbd, tl_parse_rdma, tl_parse_busy_poll, tl_parse_cpu_latency,
-    tl_parse_flush, tl_parse_spool_failure;
+    tl_parse_flush, tl_parse_spool_failure, tl_parse_write_through;
 
 /* taken.c */
 tl_show tl_show_nbd, tl_show_spool_failure, tl_show_flush, tl_show_cpu_latency,

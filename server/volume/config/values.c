@@ -210,6 +210,20 @@ tl_parse_spool_failure (struct tl_parameters *p, const char *text, char *space,
   return bad;
 }
 
+/* "auto" is another spelling of "always". */
+const char *
+tl_parse_write_through (struct tl_parameters *p, const char *text, char *space,
+                        size_t space_size)
+{
+  unsigned i = TL_WRITE_THROUGH_ALWAYS;
+
+  if (tl_typed_compare (text, "auto") != 0 &&
+      word (TL_KEY_WRITE_THROUGH, &i, text, space, space_size))
+    return space;
+  p->config.write_through = i;
+  return NULL;
+}
+
 const char *
 tl_parse_value (struct tl_parameters *p, enum tl_key key, const char *text,
                 char *space, size_t space_size)

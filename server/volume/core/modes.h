@@ -7,8 +7,7 @@ enum tl_fence { TL_FENCE_OFF, TL_FENCE_RESERVATION, TL_FENCE_COMMAND };
 
 /* write-through= */
 enum tl_write_through_mode {
-  TL_WRITE_THROUGH_AUTO,
-  TL_WRITE_THROUGH_ALWAYS, /* also if a spool protects the copy */
+  TL_WRITE_THROUGH_ALWAYS, /* whenever the volume has one copy */
   TL_WRITE_THROUGH_OFF,    /* only on request */
 };
 
@@ -28,11 +27,7 @@ tl_fence_word (enum tl_fence fence)
 static inline const char *
 tl_write_through_word (enum tl_write_through_mode mode)
 {
-  static const char *const words[] = {[TL_WRITE_THROUGH_AUTO] = "auto",
-                                      [TL_WRITE_THROUGH_ALWAYS] = "always",
-                                      [TL_WRITE_THROUGH_OFF] = "off"};
-
-  return words[mode];
+  return mode == TL_WRITE_THROUGH_OFF ? "off" : "always";
 }
 
 static inline const char *

@@ -97,8 +97,7 @@ check_service (struct sim *sim, const struct tl_takeover *t)
 
   if (!all->files || all->fence == TL_FENCE_OFF || all->phase != PHASE_ROW ||
       all->row != ACTIVE_OFF || self.machine->serving || t->node.connected ||
-      all->mode == TL_WRITE_THROUGH_OFF ||
-      (all->mode == TL_WRITE_THROUGH_AUTO && sim->spools.wanted))
+      all->mode == TL_WRITE_THROUGH_OFF)
     return;
   for (unsigned p = 0; p < all->n_pools; p++) {
     struct import *import = &self.machine->imports[p];

@@ -9,9 +9,8 @@ files_reset (struct sim *sim)
 {
   struct machines *all = &sim->machines;
 
-  all->mode = rng_percent (&sim->rng, 10)   ? TL_WRITE_THROUGH_OFF
-              : rng_percent (&sim->rng, 50) ? TL_WRITE_THROUGH_AUTO
-                                            : TL_WRITE_THROUGH_ALWAYS;
+  all->mode = rng_percent (&sim->rng, 10) ? TL_WRITE_THROUGH_OFF
+                                          : TL_WRITE_THROUGH_ALWAYS;
   all->accepts_loss = rng_percent (&sim->rng, 35);
 }
 

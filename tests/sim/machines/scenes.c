@@ -146,8 +146,7 @@ applies (const struct sim *sim, const struct scene *scene)
     return false;
   switch (scene->needs) {
   case AUTOMATIC:
-    return all->mode == TL_WRITE_THROUGH_ALWAYS ||
-           (all->mode == TL_WRITE_THROUGH_AUTO && !sim->spools.wanted);
+    return all->mode == TL_WRITE_THROUGH_ALWAYS;
   case TWO_POOLS:
     return all->n_pools == 2;
   case NO_SPOOL:

@@ -22,6 +22,7 @@ begin (unsigned copies)
                            .node = {.presence = TL_NODE_ANSWERS,
                                     .role = TL_PRIMARY,
                                     .copies = copies,
+                                    .members = copies,
                                     .connected = copies == 2,
                                     .peer_disk = TL_DISK_UPTODATE},
                            .peer.current = copies == 2,
@@ -35,14 +36,12 @@ begin (unsigned copies)
 START_TEST (there_and_back)
 {
   begin (1);
-  after (0, KEEP);
-  after (9, KEEP);
-  after (1, DRAIN);
+  after (0, DRAIN);
   after (100, KEEP);
   ends (NONE);
   after (9, KEEP);
   after (1, DRAIN);
-  t.node.copies = 2;
+  t.node.copies = t.node.members = 2;
   after (0, KEEP);
   ends (REFUSED);
   ck_assert_int_eq (w.obstacle, TL_OBSTACLE_NONE);
@@ -55,13 +54,32 @@ START_TEST (there_and_back)
 }
 END_TEST
 
-START_TEST (dead_standby_is_not_awaited)
+/* As after a handover, or after the removal of the mark. */
+START_TEST (peer_stores_a_view)
+{
+  begin (2);
+  t.progress.imported = true;
+  t.node.copies = 1;
+  ck_assert (!tl_write_through_before_serving (&w, &t));
+  after (0, KEEP);
+  t.node.members = 1;
+  after (0, DRAIN);
+}
+END_TEST
+
+START_TEST (flapping_link_changes_once)
 {
   begin (1);
-  t.host.silence = 14;
-  after (0, KEEP);
-  t.host.silence = 15;
   after (0, DRAIN);
+  t.node.mark.kind = TL_MARK_DRAINED;
+  for (unsigned i = 0; i < 5; i++) {
+    ends (NONE);
+    t.node.copies = t.node.members = 2;
+    after (1, KEEP);
+    after (9, KEEP);
+    t.node.copies = t.node.members = 1;
+    after (0, DRAIN);
+  }
 }
 END_TEST
 
@@ -71,7 +89,7 @@ START_TEST (before_serving)
   ck_assert (!tl_write_through_before_serving (&w, &t));
   t.progress.imported = true;
   ck_assert (tl_write_through_before_serving (&w, &t));
-  w.spool_protects = true;
+  w.mode = TL_WRITE_THROUGH_OFF;
   ck_assert (!tl_write_through_before_serving (&w, &t));
   begin (2);
   t.progress.imported = true;
@@ -99,20 +117,20 @@ END_TEST
 
 START_TEST (modes)
 {
-  for (unsigned i = 0; i < 6; i++) {
-    static const bool drains[] = {true, false, true, true, false, false};
+  for (unsigned i = 0; i < 4; i++) {
+    bool drains = i < 2;
 
     begin (1);
-    w.mode = (enum tl_write_through_mode) (i / 2);
-    w.spool_protects = i % 2;
-    ck_assert (tl_write_through_before_leaving (&w, &t) == drains[i]);
+    w.mode = drains ? TL_WRITE_THROUGH_ALWAYS : TL_WRITE_THROUGH_OFF;
+    t.node.spool_in_sync = i % 2;
+    ck_assert (tl_write_through_before_leaving (&w, &t) == drains);
     ck_assert (!tl_write_through_may_end (&w, &t));
-    after (0, KEEP);
-    if (!drains[i]) {
+    if (!drains) {
+      after (0, KEEP);
       after (100, KEEP);
       t.node.mark.kind = TL_MARK_LOST;
     }
-    after (10, DRAIN);
+    after (0, DRAIN);
   }
 }
 END_TEST
@@ -206,6 +224,7 @@ START_TEST (words)
 }
 END_TEST
 
-UNIT_MAIN ("write_through", there_and_back, dead_standby_is_not_awaited,
-           before_serving, offline_is_repeated, modes, requests,
-           only_an_idle_primary_changes, retries, leaving, words)
+UNIT_MAIN ("write_through", there_and_back, peer_stores_a_view,
+           flapping_link_changes_once, before_serving, offline_is_repeated,
+           modes, requests, only_an_idle_primary_changes, retries, leaving,
+           words)

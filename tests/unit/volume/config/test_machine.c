@@ -119,7 +119,7 @@ static const struct {
     {"watchdog = /dev/sda\n", "auto, off, or a device"},
     {"watchdog = /dev/watchdog1/../sda\n", "auto, off, or a device"},
     {"on-log-loss = accept\n", "give takeover="},
-    {"write-through = on\n", "auto, always or off"},
+    {"write-through = on\n", "always or off"},
     {"serve-nfs = /\n", "absolute path"},
 };
 

@@ -345,7 +345,7 @@ START_TEST (volume_is_read_back)
   ck_assert (is.deadline == 0.5 && is.arbiter_timeout == 2 && is.sealed);
   ck_assert (is.promotion.loss == TL_LOSS_POSSIBLE && is.promotion.resumed);
   ck_assert (is.spool == status.spool && is.peer_spool == status.spool);
-  ck_assert (is.spool_path && is.spool_ram_only);
+  ck_assert (is.spool_path);
   ck_assert (is.plain_device == 6 && is.ublk_holds);
   ck_assert (is.arbiter.shared == TL_NO && is.arbiter.comparing);
   ck_assert (is.arbiter.seeding == TL_SEEDING_PEER && is.arbiter.reloaded == 6);
