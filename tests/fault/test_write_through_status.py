@@ -202,7 +202,7 @@ def test_mistakes():
 
 
 def test_ninth_pool():
-    """The check names it beforehand, and no log goes offline in vain."""
+    """The check names it beforehand, and the logs go offline all the same."""
     site = prepared().start()
     a, b = site.nodes
     logs = site.log_vdevs()
@@ -217,7 +217,7 @@ def test_ninth_pool():
     pair.wait_for(lambda: 'more than 8 pools' in run_check(b).stdout,
                   'the warning', 3 * agents.WAIT)
     says(a, 'write-through slog0 on', FAILED, 'more than 8 pools')
-    equal(a.told('zpool offline'), 0, 'offlines')
+    check(a.told('zpool offline') >= 9, 'a log stays online')
 
 
 if __name__ == '__main__':

@@ -255,7 +255,7 @@ inspect_pools (struct subject *m, struct inspection *into)
   inspect_disks (m, into);
   if (m->facts->n_pools > TL_MARK_POOLS)
     snprintf (into->offline_warning, sizeof into->offline_warning,
-              "write-through cannot begin, because %s",
+              "write-through would be refused, because %s",
               tl_obstacle_text (TL_OBSTACLE_TOO_MANY_POOLS));
   for (unsigned p = 0; p < m->facts->n_pools; p++) {
     inspect_importers (m->pools[p], into);

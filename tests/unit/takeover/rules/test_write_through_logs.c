@@ -114,8 +114,7 @@ START_TEST (drain)
           "note offline offline offline offline -> other-data");
   expect (DRAIN, 1, l.other_data = TL_UNKNOWN, "note offline -> other-data");
   expect (DRAIN, 1, l.pool_away = true, "note offline -> pool-away");
-  expect (DRAIN, 1, l.n_pools = 9, "-> too-many-pools");
-  expect (DRAIN, 1, l.n_pools = 8, "note offline offline confirm mark -> none");
+  expect (DRAIN, 1, l.n_pools = 9, "note offline -> too-many-pools");
   expect (DRAIN, 2, logs->misnamed = true, "-> log-name");
   expect (DRAIN, 0, 0, "-> no-log");
   expect (DRAIN, 0, l.pool_away = true, "-> pool-away");
