@@ -1,8 +1,8 @@
 """Every NFS operation that changes something, as input for tests/vm/file-calls.
 
-Each has a directory of its own, in which the files `f` and `g` and the directory
-`d` exist.  Linux sends no GUARDED create, which for a new name differs from an
-UNCHECKED one in nothing.
+Each has a directory of its own, in which the files `f` and `g` and the
+directory `d` exist.  Linux sends no GUARDED create; for a new name, it is the
+same as an UNCHECKED one.
 """
 
 import os
@@ -169,9 +169,9 @@ OPERATIONS = {
     'xattr, replace': of_xattr(set_xattr(20, '62'), set_xattr(10)),
     'xattr, remove': of_xattr(REMOVE_XATTR, set_xattr(10), stops_replay=True),
     'xattr, empty; write': of_xattr(set_xattr(0) + THEN_WRITE,
-                                        stops_replay=True, empties=True),
+                                    stops_replay=True, empties=True),
     'xattr, make empty': of_xattr(set_xattr(0), set_xattr(10),
-                                        empties=True),
+                                  empties=True),
     'large xattr, rm; write': of_xattr(
         REMOVE_XATTR + THEN_WRITE, set_xattr(LARGE), stops_replay=True),
     'ACL, set': of_acl('{grant}'),
