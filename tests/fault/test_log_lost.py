@@ -223,6 +223,12 @@ def test_spools():
 
 def test_spools_lack_label():
     """Their checkpoints are older than zpool add."""
+    for accept in (lambda one: one.run(*ACCEPT, expect=FAILED),
+                   lambda one: one.node.twinlog('promote', '--restored')):
+        keeps_unlabelled_pool(accept)
+
+
+def keeps_unlabelled_pool(accept):
     site = Site(spool=True, deadline=5).start()
     spooled(site)
     site.a.node.connect().pwrite(b'1', 0)
@@ -234,9 +240,8 @@ def test_spools_lack_label():
         'the advice', WAIT)
     for machine in site.nodes:
         machine.write('fail-import', '')  # ZFS misses the log
-    active.run(*ACCEPT, expect=FAILED)
+    accept(active)
     active.says('is not imported')
-    active.run('acknowledge-loss')
     active.stop_agent()
     active.follow()
     pair.stays(lambda: all('tank' in machine.read(POOLS)

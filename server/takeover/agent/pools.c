@@ -1,5 +1,5 @@
 /* Which pools have their log on the volume, and where they are (T8). */
-#include "agent/loss.h"
+#include "agent/agent.h"
 #include "lib/cleanup.h"
 
 #include <ctype.h>
@@ -178,17 +178,13 @@ pools_as_subject (struct agent *a)
   return subject;
 }
 
-/* A spool's checkpoint may be older than the log's label.  So after an accepted
- * loss, a missing label says nothing until the pool has been imported again.
+/* A spool's checkpoint may be older than the log's label.  So a missing label
+ * says nothing until this machine has imported the pool since its boot.
  */
 static bool
 label_may_be_lost (const struct agent *a, unsigned p)
 {
-  char text[LOSS_SIZE];
-
-  return a->facts.node.mark.kind == TL_MARK_NONE &&
-         (loss_read (RECORD_LOSS, text) ||
-          loss_read (RECORD_PEER_LOSS, text)) &&
+  return a->node.has_spool && a->facts.node.mark.kind == TL_MARK_NONE &&
          !machine_has_record (RECORD_SERIAL, a->pools[p].is.guid);
 }
 

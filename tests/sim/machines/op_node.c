@@ -81,6 +81,7 @@ read_status (struct sim *sim, struct node *node, struct node_status *status)
   status->watchdog = sim->machines.watchdog ? WATCHDOG_AUTO : WATCHDOG_OFF;
   status->mode = sim->machines.mode;
   status->accepts_loss = sim->machines.accepts_loss;
+  status->has_spool = is->spool != TL_SPOOL_NONE;
   status->sealed = is->sealed;
   if (is->heard)
     status->peer_zfs = zfs_release (sim, machine_peer (sim, self.machine));
