@@ -109,6 +109,23 @@ def test_older_zfs():
     b.serves()
 
 
+def test_older_zfs_on_both():
+    """What counts is the release with which the peer last served."""
+    site = with_older_standby()
+    a, b = site.nodes
+    site.start()
+    b.node.wait(peer_zfs=202)
+    a.power_cut()
+    b.node.wait(WAIT, next_reason='older-zfs')
+    a.write('sys/module/zfs/version', '2.1.16-1\n')
+    a.boot()
+    site.settle(a)
+    equal(b.told('zpool import'), 0, 'imports of the newer log')
+    b.node.wait(peer_zfs=201)
+    a.power_cut()
+    pair.wait_for(b.has, 'the takeover', WAIT)
+
+
 def test_keys():
     a, b = prepared().start().nodes
     secret = dataset('tank/s', root='tank/s', location='file:///etc/key')
@@ -437,7 +454,7 @@ def test_one_shelf():
 
 if __name__ == '__main__':
     pair.main(test_features_and_importers, test_older_zfs,
-              test_older_zfs_without_agents, test_keys,
+              test_older_zfs_without_agents, test_older_zfs_on_both, test_keys,
               test_exports, test_what_clients_get, test_vdevs,
               test_private_paths, test_bad_requirements,
               test_mounts, test_nfs_server, test_name_taken,

@@ -172,7 +172,7 @@ struct tl_memory {
   struct tl_maintenance maintenance; /* also for the sentinel */
   uint64_t started_at; /* the uptime at the agent's start; 0: unknown */
   uint64_t reset;      /* T15: the number of its announcement; 0: none */
-  unsigned peer_zfs;   /* Z6: the last OpenZFS that the peer has named; or 0 */
+  unsigned peer_zfs;   /* Z6: the peer's OpenZFS when it last served; or 0 */
 
   /* F7: tl_takeover_stays_admitted, from before the attempt's fence. */
   bool admitted;

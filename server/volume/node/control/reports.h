@@ -32,8 +32,8 @@ struct tl_reports {
   bool awaited;      /* the peer's agent waits for the one that is due */
   struct tl_usage usage;
   struct tl_report peer;
-  unsigned peer_zfs;  /* the last release that the peer has named */
-  uint64_t peer_came; /* time, of its machine */
+  unsigned peer_zfs;                      /* its release when it last served */
+  uint64_t peer_came;                     /* time, of its machine */
   uint32_t parameters_conn, machine_conn; /* on which they came */
 };
 

@@ -63,3 +63,18 @@ tl_usage_json (const struct tl_usage *usage)
   return json_pack ("{s:b, s:o, s:i}", "clients", usage->has_clients, "pools",
                     pools, "zfs", (int)usage->zfs);
 }
+
+unsigned
+tl_usage_writer (const json_t *usage, unsigned before)
+{
+  const json_t *zfs = json_object_get (usage, "zfs");
+  const json_t *pools = json_object_get (usage, "pools");
+  unsigned now = zfs ? (uint16_t)json_integer_value (zfs) : TL_ZFS_UNNAMED;
+
+  /* Without ZFS or a pool it has not replaced the log.  A newer release counts
+   * at once, because its first writes can precede the report of the pool.
+   */
+  if (now == 0 || (json_is_array (pools) && json_array_size (pools) == 0))
+    return now > before ? now : before;
+  return now;
+}

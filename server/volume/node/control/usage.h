@@ -21,4 +21,13 @@ bool tl_usage_look (struct tl_usage *usage, bool has_clients);
 /* The key "usage" of a report frame. */
 json_t *tl_usage_json (const struct tl_usage *usage);
 
+/* Below every release, but unlike 0 it replaces one that an agent has stored.
+ */
+constexpr unsigned TL_ZFS_UNNAMED = 1;
+
+/* The newest OpenZFS that may have written the log, which was BEFORE until a
+ * primary reported USAGE.  That can be NULL.
+ */
+unsigned tl_usage_writer (const json_t *usage, unsigned before);
+
 #endif

@@ -106,5 +106,27 @@ START_TEST (status_claims_only_what_was_reported)
 }
 END_TEST
 
-UNIT_MAIN ("usage", pools_are_directories, incomplete_list_is_unknown,
-           frame_limits_the_usage, status_claims_only_what_was_reported)
+START_TEST (writer_of_the_log)
+{
+  static const struct {
+    const char *usage;
+    unsigned after;                     /* 202 */
+  } rows[] = {{"null", TL_ZFS_UNNAMED}, /* rolled back to twinlog 0.12.0 */
+              {"{\"pools\":[\"tank\"]}", TL_ZFS_UNNAMED},
+              {"{\"pools\":[\"tank\"],\"zfs\":201}", 201},
+              {"{\"pools\":null,\"zfs\":201}", 201},
+              {"{\"pools\":null,\"zfs\":0}", 202},
+              {"{\"pools\":[],\"zfs\":201}", 202},
+              {"{\"pools\":[],\"zfs\":203}", 203}};
+
+  for (int i = 0; i < UNIT_COUNT (rows); i++) {
+    json_auto_t *said = json_loads (rows[i].usage, 0, NULL);
+
+    ck_assert_uint_eq (tl_usage_writer (said, 202), rows[i].after);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("usage", writer_of_the_log, pools_are_directories,
+           incomplete_list_is_unknown, frame_limits_the_usage,
+           status_claims_only_what_was_reported)
