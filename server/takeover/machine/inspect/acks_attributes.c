@@ -107,27 +107,13 @@ keeps_v42 (const struct search *s, json_t *exported)
 
 /* ---- The datasets ---- */
 
-static void
-name_modes (const struct search *s, const char *first, size_t n)
-{
-  char more[48] = "";
-
-  if (n > 1)
-    snprintf (more, sizeof more, " and %zu more", n - 1);
-  s->found->inherent = json_sprintf (
-      "with acltype=posix (%s%s), a mode that comes from an ACL is not logged, "
-      "so the newest files can get wider modes; no setting ends that, but an "
-      "OpenZFS after 2.4 will",
-      first, more);
-}
-
 void
 acks_of_attributes (const struct search *s, const json_t *samba)
 {
   json_auto_t *nfs = exported (s), *to_dir = json_object ();
   bool v42 = json_object_size (nfs) > 0 && keeps_v42 (s, nfs);
-  const char *name, *first = NULL;
-  size_t with_acls = 0;
+  json_auto_t *with_acls = json_array ();
+  const char *name;
   json_t *value;
 
   json_object_foreach (s->datasets, name, value) {
@@ -138,8 +124,8 @@ acks_of_attributes (const struct search *s, const json_t *samba)
         !(json_object_get (samba, name) ||
           (json_object_get (nfs, name) && (acls || v42))))
       continue;
-    if (acls && with_acls++ == 0)
-      first = name;
+    if (acls)
+      json_array_append_new (with_acls, json_string (name));
     loss = json_sprintf ("files in %s can lose their newest %s", name,
                          acls ? "ACLs" : "extended attributes");
     if (uses_sa (s, name))
@@ -148,6 +134,10 @@ acks_of_attributes (const struct search *s, const json_t *samba)
       json_object_set (s->always, name, loss);
   }
   acks_settle (s, "xattr", "dir", to_dir);
-  if (first)
-    name_modes (s, first, with_acls);
+  if (json_array_size (with_acls) > 0)
+    s->found->inherent = json_sprintf (
+        "with acltype=posix (%s), a mode that comes from an ACL is not logged, "
+        "so the newest files can get wider modes; no setting ends that, but an "
+        "OpenZFS after 2.4 will",
+        acks_names (with_acls, (char[ACKS_NAMES]){}));
 }

@@ -12,7 +12,6 @@
 #include <fnmatch.h>
 
 #define INHERITED "inherited from "
-#define HEIRS 200 /* bytes of their names in one line */
 
 void
 acks_add (const struct search *s, const char *format, ...)
@@ -22,6 +21,25 @@ acks_add (const struct search *s, const char *format, ...)
   FORMAT_INTO (line, format);
   json_array_append_new (s->found->lines, tl_json_string (control_clean (
                                               line, clean, sizeof clean)));
+}
+
+const char *
+acks_names (const json_t *names, char text[ACKS_NAMES])
+{
+  char *end = text;
+  size_t n = json_array_size (names), i;
+
+  /* The first always fits, and leaves room for the count. */
+  for (i = 0;
+       i < n && (i == 0 || end - text + strlen (require_text (names, i)) <
+                               POOL_NAME_SIZE);
+       i++)
+    end += snprintf (end, POOL_NAME_SIZE + 2, "%s%s", i ? ", " : "",
+                     require_text (names, i));
+  *end = '\0';
+  if (i < n)
+    snprintf (end, 32, " and %zu more", n - i);
+  return text;
 }
 
 /* ---- The table ---- */
@@ -207,17 +225,9 @@ static void
 name_disabled (const struct search *s, const char *origin, const json_t *heirs,
                bool has_state)
 {
-  char names[HEIRS + 64] = "", *end = names;
-  size_t n = json_array_size (heirs), i;
-
-  for (i = 0; i < n && end - names + strlen (require_text (heirs, i)) < HEIRS;
-       i++)
-    end = stpcpy (stpcpy (end, i ? ", " : ", inherited by "),
-                  require_text (heirs, i));
-  if (i < n)
-    snprintf (end, 48, i ? " and %zu more" : ", inherited by %zu more", n - i);
-  acks_add (s, "%s has sync=disabled%s%s; run zfs set sync=standard %s", origin,
-            names,
+  acks_add (s, "%s has sync=disabled%s%s%s; run zfs set sync=standard %s",
+            origin, json_array_size (heirs) > 0 ? ", inherited by " : "",
+            acks_names (heirs, (char[ACKS_NAMES]){}),
             has_state ? ", so the NFS clients' locks can be lost too" : "",
             SHELL_WORD (origin));
 }

@@ -28,6 +28,10 @@ struct search {
 void acks_add (const struct search *s, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 
+/* The first of the datasets NAMES, and how many more there are. */
+#define ACKS_NAMES 320
+const char *acks_names (const json_t *names, char text[ACKS_NAMES]);
+
 /* Empty if DATASET is not of the pools. */
 const char *acks_value (const struct search *s, const char *dataset,
                         const char *property);
