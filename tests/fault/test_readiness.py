@@ -69,6 +69,8 @@ def test_life():
     a.write('enabled/twinlog@slog0.service', '')
 
     site.pair.create()
+    pair.wait_for(lambda: a.node.get('takeover-reason') != 'no-peer-report',
+                  "the peer's first report", WAIT)
     verdict(a, 'not-ready', ['no-agent@b', 'no-agent@a'])
     for machine in site.nodes:
         machine.follow()
