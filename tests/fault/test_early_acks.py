@@ -222,7 +222,8 @@ def test_attributes():
         'tank/own': {'xattr': 'sa', 'sync': 'standard'},
         'tank/replica': {'readonly': 'on'}, 'tank/none': {'xattr': 'off'},
         'tank/secret': {'locked': 'yes'}, 'tank/home': {},
-        'tank/home/old': {'readonly': 'on'}, **{f'tank/home/{n}': {} for n in range(2000)}})
+        'tank/home/old': {'readonly': 'on'},
+        **{f'tank/home/{n}': {} for n in range(2000)}})
     a.write('etc/exports', '/tank/iso *(ro)\n' + ''.join(
         f'/tank/{name} *(rw,crossmnt)\n' for name in (
             'data', 'own', 'replica', 'none', 'secret',
@@ -231,7 +232,8 @@ def test_attributes():
     proposes(site, always('data', 'secret', 'home'), *stays)
     a.write('sys/module/zfs/version', '2.4.5-1\n')
     proposes(site, ['xattr=dir tank/data', 'xattr=dir tank/secret',
-                    'xattr=dir tank/home', *always('data', 'secret', 'home')], *stays)
+                    'xattr=dir tank/home', *always('data', 'secret', 'home')],
+             *stays)
     a.write(f'{NFSD}/threads', '8\n')
     a.write(f'{NFSD}/versions', '+3 +4 +4.1 -4.2\n')
     proposes(site, [])
@@ -272,8 +274,9 @@ def test_module():
     a = site.a
     a.write(f'{PARAMETERS}/{FALLOCATE}', '110\n')
     a.write('etc/modprobe.d/zfs.conf', f'# options zfs {FALLOCATE}=110\n')
-    for version, loses in (('2.3.9', False), ('2.3.10', False), ('2.4.4', False),
-                           ('2.4.3', True), ('2.3.8', True), ('2.2.12', True)):
+    for version, loses in (
+            ('2.3.9', False), ('2.3.10', False), ('2.4.4', False),
+            ('2.4.3', True), ('2.3.8', True), ('2.2.12', True)):
         a.write('sys/module/zfs/version', f'{version}-1\n')
         proposes(site, [f'set {FALLOCATE}=0'] * loses)
     a.write('etc/modprobe.d/zfs.conf', f'options zfs {FALLOCATE}=110\n')

@@ -95,8 +95,9 @@ def check_device(machine):
              .output.decode(), ['in use'], 'detach of an open device')
     detach(machine)
     is_gone(machine)
-    for options, device in (('--driver nbd', f'nbd{storage.INDEX}'),
-                            (f'--socket {NBDKIT_SOCKET}', f'nbd{storage.INDEX}'),
+    nbd = f'nbd{storage.INDEX}'
+    for options, device in (('--driver nbd', nbd),
+                            (f'--socket {NBDKIT_SOCKET}', nbd),
                             ('--device /dev/ublkb5', 'ublkb5')):
         contains(attach(machine, options), [f'/dev/{device}'], options)
         machine.run(f'cmp -n {2 * MIB} /tmp/data {NAME}')
