@@ -44,7 +44,6 @@ setup_find_losses (struct setup_job *job)
   const json_t *item;
   size_t i;
 
-  json_array_append (acks.lines, acks.inherent);
   json_array_foreach (acks.lines, i, item) {
     tl_finding_line (TL_FINDING_EARLY_ACK, "", NULL, json_string_value (item),
                      line, sizeof line);

@@ -24,8 +24,12 @@ struct acks {
    *   ["nfs", "4.2", "off", LOSS, DATASET]
    */
   json_t *changes;
-  json_t *lines;    /* the losses that setup leaves, each with its remedy */
-  json_t *inherent; /* a text for the loss that no setting closes, or NULL */
+
+  /* The losses that setup leaves.  The first N_REMEDIES have a remedy, and no
+   * setting closes the other.
+   */
+  json_t *lines;
+  size_t n_remedies;
 
   /* [SERVER, PATH, DATASET] for each LUN and each writable Samba share.
    * DATASET is empty outside the pools.

@@ -34,14 +34,6 @@ takes_acls (const struct search *s, const char *dataset)
                                       has (s, dataset, "acltype", "posixacl"));
 }
 
-/* xattr=on means dir before OpenZFS 2.3. */
-static bool
-uses_sa (const struct search *s, const char *dataset)
-{
-  return has (s, dataset, "xattr", "sa") ||
-         (has (s, dataset, "xattr", "on") && !acks_zfs_is_before ("2.3"));
-}
-
 /* ---- NFS ---- */
 
 /* The file systems that a client may change, and expects commits of. */
@@ -107,11 +99,12 @@ keeps_v42 (const struct search *s, json_t *exported)
 
 /* ---- The datasets ---- */
 
-void
+json_t *
 acks_of_attributes (const struct search *s, const json_t *samba)
 {
   json_auto_t *nfs = exported (s), *to_dir = json_object ();
   bool v42 = json_object_size (nfs) > 0 && keeps_v42 (s, nfs);
+  bool on_means_sa = !acks_zfs_is_before ("2.3");
   json_auto_t *with_acls = json_array ();
   const char *name;
   json_t *value;
@@ -128,16 +121,18 @@ acks_of_attributes (const struct search *s, const json_t *samba)
       json_array_append_new (with_acls, json_string (name));
     loss = json_sprintf ("files in %s can lose their newest %s", name,
                          acls ? "ACLs" : "extended attributes");
-    if (uses_sa (s, name))
+    if (has (s, name, "xattr", "sa") ||
+        (on_means_sa && has (s, name, "xattr", "on")))
       json_object_set (to_dir, name, loss);
     if (!acks_is_always (s, name) && !json_object_get (s->always, name))
       json_object_set (s->always, name, loss);
   }
   acks_settle (s, "xattr", "dir", to_dir);
-  if (json_array_size (with_acls) > 0)
-    s->found->inherent = json_sprintf (
-        "with acltype=posix (%s), a mode that comes from an ACL is not logged, "
-        "so the newest files can get wider modes; no setting ends that, but an "
-        "OpenZFS after 2.4 will",
-        acks_names (with_acls, (char[ACKS_NAMES]){}));
+  if (json_array_size (with_acls) == 0)
+    return NULL;
+  return json_sprintf (
+      "with acltype=posix (%s), a mode that comes from an ACL is not logged, "
+      "so the newest files can get wider modes; no setting ends that, but an "
+      "OpenZFS after 2.4 will",
+      acks_names (with_acls, (char[ACKS_NAMES]){}));
 }

@@ -265,6 +265,7 @@ acks_find (const struct tl_node_config *config, const json_t *pools,
 {
   json_auto_t *datasets = json_object (), *zvols = json_object ();
   json_auto_t *always = json_object (), *points = json_object (), *samba = NULL;
+  json_auto_t *inherent = NULL;
   struct acks found = {.changes = json_array (),
                        .lines = json_array (),
                        .served = json_array (),
@@ -294,9 +295,11 @@ acks_find (const struct tl_node_config *config, const json_t *pools,
     samba = acks_of_samba (&s);
     acks_of_targets (&s);
     acks_of_tgt (&s);
-    acks_of_attributes (&s, samba);
+    inherent = acks_of_attributes (&s, samba);
     acks_settle (&s, "sync", "always", always);
   }
+  found.n_remedies = json_array_size (found.lines);
+  json_array_append (found.lines, inherent);
   return found;
 }
 
@@ -305,6 +308,5 @@ acks_clear (struct acks *acks)
 {
   json_decref (acks->changes);
   json_decref (acks->lines);
-  json_decref (acks->inherent);
   json_decref (acks->served);
 }

@@ -19,12 +19,13 @@
 
 /* ---- The agent ---- */
 
+/* A line without a remedy makes no finding. */
 static void
-add_finding (const struct subject *m, const json_t *lines,
+add_finding (const struct subject *m, const struct acks *acks,
              struct inspection *into)
 {
-  const char *first = require_text (lines, 0);
-  size_t n = json_array_size (lines);
+  const char *first = require_text (acks->lines, 0);
+  size_t n = acks->n_remedies;
 
   if (n == 1 && strlen (first) <= DETAIL)
     inspect_found (into, TL_FINDING_EARLY_ACK, "%s", first);
@@ -55,20 +56,10 @@ add_changes (const struct subject *m, const json_t *changes,
                  require_text (last, CHANGE_LOSS), more, SHELL_WORD (name));
 }
 
-/* The last one needs no action, and so makes no finding. */
-static json_t *
-all_lines (const struct acks *acks)
-{
-  json_t *lines = json_copy (acks->lines);
-
-  json_array_append (lines, acks->inherent);
-  return lines;
-}
-
 void
 acks_inspect (const struct subject *m, bool serves, struct inspection *into)
 {
-  json_auto_t *pools = json_array (), *lines = NULL;
+  json_auto_t *pools = json_array ();
   AUTO (acks_clear) struct acks acks = {};
   char *end = into->early_acks;
   unsigned *n = &into->is.early_acks.lines.n;
@@ -81,17 +72,17 @@ acks_inspect (const struct subject *m, bool serves, struct inspection *into)
   if (acks.listed)
     inspect_servers (m, acks.served, into);
   add_changes (m, acks.changes, into);
-  add_finding (m, acks.lines, into);
-  lines = all_lines (&acks);
-  json_array_foreach (lines, i, line) {
+  add_finding (m, &acks, into);
+  json_array_foreach (acks.lines, i, line) {
     used += json_dumpb (line, NULL, 0, TL_JSON_FORM | JSON_ENCODE_ANY);
     if (used > ACKS_ROOM || *n == TL_TEXTS_MAX)
       break;
-    end = stpcpy (end, require_text (lines, i)) + 1;
+    end = stpcpy (end, require_text (acks.lines, i)) + 1;
     ++*n;
   }
   into->is.early_acks.reported = true;
-  into->is.early_acks.complete = acks.listed && *n == json_array_size (lines);
+  into->is.early_acks.complete =
+      acks.listed && *n == json_array_size (acks.lines);
 }
 
 /* ---- The commands ---- */
@@ -110,7 +101,7 @@ find_here (const struct tl_node_config *config, json_t *pools)
   AUTO (acks_clear) struct acks acks = acks_find (config, pools, ACKS_PATIENCE);
 
   json_decref (pools);
-  return all_lines (&acks);
+  return json_incref (acks.lines);
 }
 
 static void

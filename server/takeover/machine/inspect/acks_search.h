@@ -90,7 +90,9 @@ void acks_of_module (const struct search *s);
 
 /* Returns the file systems that Samba may write, as acks_file_systems does. */
 json_t *acks_of_samba (const struct search *s);
-void acks_of_attributes (const struct search *s, const json_t *samba);
+
+/* Returns a text for the loss that no setting closes, or NULL. */
+json_t *acks_of_attributes (const struct search *s, const json_t *samba);
 void acks_of_nfs (const struct search *s);
 void acks_of_targets (const struct search *s);
 
