@@ -8,7 +8,10 @@ import time
 
 from lib import link, pair, spooled
 
-SLOW = 0.5  # seconds
+# Seconds.  Heartbeats follow the write during a pause that long, and hide when
+# it arrived; a node notices its own pause at most one TICK late.
+SLOW, TICK = 2, 1
+DEADLINE = 6  # a heartbeat after 1.5 s
 PARTS = ('node', 'link', 'partner', 'spool')
 
 
@@ -47,11 +50,11 @@ def write(node, frozen=()):
 
 def was_slow(part, took):
     """What else a busy machine adds is not what counts."""
-    pair.check(took[part] >= 0.5 * SLOW, f'{part} was slow: {took}')
+    pair.check(took[part] >= 0.9 * (SLOW - TICK), f'{part} was slow: {took}')
 
 
 def test_partner_and_link():
-    both = link.LinkedPair().create()
+    both = link.LinkedPair(deadline=DEADLINE).create()
     took, counters = write(both.a, [both.b.pid()])
     was_slow('partner', took)
     pair.equal((counters['writes'], counters['stalls']), (1, 1), 'counters')

@@ -54,3 +54,14 @@ tl_waits_add (struct tl_waits *waits, const struct tl_request *request,
   if (request->held)
     *(spool ? &waits->spool : &waits->partner) += between (request->held, now);
 }
+
+uint64_t
+tl_waits_since (const struct tl_ticks *ticks, uint64_t came)
+{
+  if (came > ticks->next_due)
+    return ticks->next_due;
+  /* After a pause, the loop may run its timers before it reads. */
+  if (came > ticks->last_due && came <= ticks->last_ran)
+    return ticks->last_due;
+  return came;
+}

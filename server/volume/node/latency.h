@@ -50,4 +50,18 @@ struct tl_waits {
 void tl_waits_add (struct tl_waits *waits, const struct tl_request *request,
                    uint64_t began, uint64_t now, bool spool);
 
+/* The loop's periodic timer, which shows when the node stood still.  Guarded by
+ * the volume's lock.
+ */
+struct tl_ticks {
+  uint64_t last_due, last_ran;
+  uint64_t next_due;
+};
+
+/* From when input counts as waiting for this node, if the kernel says that it
+ * CAME then.  TCP keeps only the arrival time of the last byte, so a heartbeat
+ * or a later write hides how long the first one has waited.
+ */
+uint64_t tl_waits_since (const struct tl_ticks *ticks, uint64_t came);
+
 #endif

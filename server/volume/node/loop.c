@@ -70,11 +70,25 @@ add_to_history (struct tl_node *node)
 }
 
 static void
+note_tick (struct tl_node *node)
+{
+  uint64_t now = tl_now ();
+
+  tl_lock (node);
+  node->ticks =
+      (struct tl_ticks){.last_due = node->ticks.next_due,
+                        .last_ran = now,
+                        .next_due = now + SECOND_MS * UINT64_C (1000)};
+  tl_unlock (node);
+}
+
+static void
 on_second (uv_timer_t *timer)
 {
   struct tl_node *node = timer->data;
   uint64_t done;
 
+  note_tick (node);
   tl_look_begin (node);
   if (!node->arbiter.busy)
     tl_arbiter_tidy (&node->arbiter.call);
@@ -317,6 +331,7 @@ tl_loop_init (struct tl_node *node, char *error, size_t error_size)
   watch_listeners (node);
   tl_history_add (&node->history, tl_now (), 0, &node->write_latency,
                   &node->waits);
+  note_tick (node);
   uv_timer_start (&node->second, on_second, SECOND_MS, SECOND_MS);
   tl_lock (node);
   node->poke_open = true;

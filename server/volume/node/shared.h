@@ -142,6 +142,7 @@ struct tl_node {
   struct tl_checkpoint checkpoint;
   struct tl_saved_copy saved;
   struct tl_waits waits;
+  struct tl_ticks ticks;
   struct tl_saturation saturation;
   struct tl_latency write_latency, read_latency; /* atomic */
 

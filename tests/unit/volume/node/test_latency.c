@@ -147,7 +147,19 @@ START_TEST (stalls)
 }
 END_TEST
 
+START_TEST (input_waits_from_the_missed_tick)
+{
+  const struct tl_ticks ticks = {
+      .last_due = 1000, .last_ran = 5000, .next_due = 6000};
+
+  ck_assert_uint_eq (tl_waits_since (&ticks, 900), 900);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 4900), 1000);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 5100), 5100);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 9000), 6000);
+}
+END_TEST
+
 UNIT_MAIN ("latency", nothing_added_is_zero, one_value_is_every_percentile,
            percentiles_of_many, huge_values_stay_in_the_last_bucket,
            all_buckets_in_turn, a_mirrored_write, it_waits_on,
-           others_do_not_count, stalls)
+           others_do_not_count, stalls, input_waits_from_the_missed_tick)
