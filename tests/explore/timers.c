@@ -27,7 +27,7 @@ spool_timers (const struct node *n, uint64_t *at)
   const struct tl_core *c = n->core;
   uint64_t lag = c->config.spool_lag, most = c->config.deadline / 3;
   bool behind = c->spool.changes != c->spool.last.changes;
-  bool follows = c->spool.busy && !c->spool.left_out;
+  bool follows = c->spool.busy && !(c->spool.left_out && c->spool.stuck);
 
   at[0] =
       when (c->spool.reading || c->spool.unsettled || c->spool.found.id != 0,

@@ -61,6 +61,17 @@ answer_by (const struct tl_core *c)
   return since + c->config.deadline / 3;
 }
 
+/* When the moment under way takes too long; NEVER: that changes nothing.  A
+ * spool that was left out may recover and hang again before that is recorded.
+ */
+static uint64_t
+late_at (const struct tl_core *c)
+{
+  bool known = c->spool.left_out && c->spool.stuck;
+
+  return c->spool.busy && counted (c) != NULL && !known ? answer_by (c) : NEVER;
+}
+
 /* Reading it back, or writing all of it, may take any time, and no request
  * waits for that.  When does it count as hanging?  NEVER: not now.
  */
@@ -334,8 +345,7 @@ spool_pump (struct tl_core *c)
 {
   if (!c->config.spool || c->stopped)
     return;
-  if (c->spool.busy && counted (c) != NULL && !c->spool.left_out &&
-      c->now >= answer_by (c)) {
+  if (c->now >= late_at (c)) {
     c->spool.stuck = true;
     leave_out (c, "it takes too long");
   }
@@ -367,9 +377,7 @@ spool_wake (const struct tl_core *c)
   if (!is_member (c))
     return at;
   if (c->spool.busy)
-    return counted (c) != NULL && !c->spool.left_out
-               ? earlier (at, answer_by (c))
-               : at;
+    return earlier (at, late_at (c));
   if (c->spool.failed && c->now < c->spool.retry_at)
     return earlier (at, c->spool.retry_at);
   if (is_behind (c))

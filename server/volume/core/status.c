@@ -169,7 +169,7 @@ suspended (const struct tl_core *c, struct tl_status *s)
     return;
   }
   s->suspended = c->role == TL_PRIMARY &&
-                 (c->draining ||
+                 (c->draining || unrecorded_awaits_arbiter (c) ||
                   (!decides_alone (c) &&
                    (!(mirroring (c) && c->peer_member) || c->lost_at != 0)));
   if (!s->suspended)

@@ -6,14 +6,27 @@
 /* For so many deadlines the disk may merely be slow. */
 #define SLOW_DEADLINES 3u
 
+static bool
+needs_record (const struct tl_core *c)
+{
+  return c->spool.left_out && (c->spool.failed || c->spool.stuck) &&
+         !tl_view_marked (&c->record.view);
+}
+
+/* V3: nothing else is stored while a proposal that cannot be waived is open. */
+bool
+unrecorded_awaits_arbiter (const struct tl_core *c)
+{
+  return needs_record (c) && c->agree.stage == STAGE_ASK;
+}
+
 /* Do writes wait until one of the two can be written again?  An answer would
  * leave an outdated checkpoint that the next start takes for valid (S6).
  */
 bool
 unrecorded_blocks (const struct tl_core *c)
 {
-  return c->spool.unrecorded && (c->spool.failed || c->spool.stuck) &&
-         !tl_view_marked (&c->record.view);
+  return c->spool.unrecorded && needs_record (c);
 }
 
 bool

@@ -38,7 +38,8 @@ add (struct tl_record *record, uint64_t number, uint64_t id)
 /* Nobody waits for the proposal: who would is answered first.  The peer has to
  * know of it: so within a session it is asked for again, unless it is all that
  * keeps a partner that was filled from being a member, or is only for the proof
- * of C5.  That must not block a reload that replaces the arbiter.
+ * of C5.  That must not block a reload that replaces the arbiter.  Nor may it
+ * keep a failed spool from being recorded (S6), which requests wait for.
  */
 static bool
 may_waive (const struct tl_core *c)
@@ -54,7 +55,7 @@ may_waive (const struct tl_core *c)
   case KIND_PROMOTE:
   case KIND_REMOVE:
   case KIND_JOIN:
-    return (c->phase == PHASE_NONE || waits || proves) &&
+    return (c->phase == PHASE_NONE || waits || proves || c->spool.left_out) &&
            c->command.wait != WAIT_AGREED && !c->agree.forced &&
            c->record.n_waived < TL_WAIVED;
   default:

@@ -11,8 +11,8 @@ foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
   'handover', 'hello', 'hold', 'invariants', 'kept_ram', 'lossless', 'map',
   'mark', 'meet', 'migrate', 'moves', 'position', 'presence', 'ranking',
   'reload', 'reserve', 'resize', 'restored', 'rollback', 'saved', 'split',
-  'spool', 'spool_sync', 'strange', 'succeed', 'survival', 'versions', 'view',
-  'views', 'waive']
+  'spool', 'spool_sync', 'strange', 'succeed', 'survival', 'unrecorded',
+  'versions', 'view', 'views', 'waive']
   unit_programs += {'core-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep, verdicts_dep])}
 endforeach

@@ -1,5 +1,5 @@
-/* What a spool holds, and who waits for it: rules S1, S2, S5, S6 and S15,
- * and the lag.
+/* What a spool holds, and who waits for it: rules S1, S2, S5 and S6, and the
+ * lag.
  */
 #include "spools.h"
 
@@ -324,49 +324,9 @@ START_TEST (promotion_that_was_not_agreed)
 }
 END_TEST
 
-/* The disk with the spool and the state file of node I fails, or HANGS. */
-static void
-disk_dies (unsigned i, bool hangs)
-{
-  *(hangs ? &c.hold_spools : &c.fail_spools) = 1u << i;
-  *(hangs ? &c.hold_stores : &c.fail_stores) = 1u << i;
-}
-
-/* S15.  No write may follow a checkpoint that stays valid. */
-START_TEST (blocked_primary_gives_way)
-{
-  for (unsigned k = 0; k < 4; k++) {
-    cluster_init (&c, TL_POLICY_ARBITER);
-    c.extra.spool = c.extra.auto_promote = c.extra.takeover = true;
-    c.extra.spool_lag = DEADLINE / 4;
-    cluster_create (&c);
-    ck_assert (writes (0, 'x'));
-    disk_dies (0, k >= 2);
-    cluster_pass (&c, DEADLINE / 3);
-    ck_assert (!writes (0, 'y'));
-    cluster_pass (&c, DEADLINE);
-    ck_assert_uint_eq (status_of (0)->copies, 2);
-    assert_says (s.suspended_reason, "neither the spool nor the state file");
-    c.arbiter_up = k % 2 == 0;
-    cluster_pass (&c, 8 * DEADLINE);
-    ck_assert_int_eq (status_of (c.arbiter_up)->role, TL_PRIMARY);
-    if (c.arbiter_up) {
-      ck_assert (!r.done || r.core.error != 0);
-      ck_assert_int_ge (c.nodes[1].bytes[0], 'x');
-    } else { /* the peer could not take over */
-      c.fail_spools = c.fail_stores = c.hold_spools = c.hold_stores = 0;
-      cluster_pass (&c, 4 * DEADLINE);
-      ck_assert (r.done && r.core.error == 0);
-    }
-    cluster_free (&c);
-  }
-}
-END_TEST
-
-UNIT_MAIN ("spool", blocked_primary_gives_way, behind_by_the_lag,
-           disk_has_most_of_the_lag, gives_way_while_nothing_waits, no_lag,
-           only_a_member_closes_a_moment, closed_moment_is_taken_back,
-           alone_everything_waits, degrade_waits,
+UNIT_MAIN ("spool", behind_by_the_lag, disk_has_most_of_the_lag,
+           gives_way_while_nothing_waits, no_lag, only_a_member_closes_a_moment,
+           closed_moment_is_taken_back, alone_everything_waits, degrade_waits,
            spool_that_fails_costs_no_write, spool_that_hangs_costs_no_write,
            spool_that_hangs_when_the_partner_dies, first_moment_is_not_closed,
            promotion_that_was_not_agreed)
