@@ -56,12 +56,15 @@ tl_waits_add (struct tl_waits *waits, const struct tl_request *request,
 }
 
 uint64_t
-tl_waits_since (const struct tl_ticks *ticks, uint64_t came)
+tl_waits_since (const struct tl_ticks *ticks, uint64_t came, uint64_t read)
 {
+  /* After a pause, the loop may run its timers before it reads.  Until that
+   * first read more can come, such as the answer to its overdue heartbeat.
+   */
+  uint64_t late = between (ticks->last_due, ticks->last_ran);
+  uint64_t until = ticks->last_ran + (read < ticks->last_ran ? late : 0);
+
   if (came > ticks->next_due)
     return ticks->next_due;
-  /* After a pause, the loop may run its timers before it reads. */
-  if (came > ticks->last_due && came <= ticks->last_ran)
-    return ticks->last_due;
-  return came;
+  return came > ticks->last_due && came <= until ? ticks->last_due : came;
 }

@@ -59,9 +59,11 @@ struct tl_ticks {
 };
 
 /* From when input counts as waiting for this node, if the kernel says that it
- * CAME then.  TCP keeps only the arrival time of the last byte, so a heartbeat
- * or a later write hides how long the first one has waited.
+ * CAME then, and the previous read was at READ.  TCP keeps only the arrival
+ * time of the last byte, so a heartbeat or a later write hides how long the
+ * first one has waited.
  */
-uint64_t tl_waits_since (const struct tl_ticks *ticks, uint64_t came);
+uint64_t tl_waits_since (const struct tl_ticks *ticks, uint64_t came,
+                         uint64_t read);
 
 #endif

@@ -150,12 +150,14 @@ END_TEST
 START_TEST (input_waits_from_the_missed_tick)
 {
   const struct tl_ticks ticks = {
-      .last_due = 1000, .last_ran = 5000, .next_due = 6000};
+      .last_due = 1000, .last_ran = 5000, .next_due = 15000};
 
-  ck_assert_uint_eq (tl_waits_since (&ticks, 900), 900);
-  ck_assert_uint_eq (tl_waits_since (&ticks, 4900), 1000);
-  ck_assert_uint_eq (tl_waits_since (&ticks, 5100), 5100);
-  ck_assert_uint_eq (tl_waits_since (&ticks, 9000), 6000);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 900, 500), 900);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 4900, 5050), 1000);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 5100, 500), 1000);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 5100, 5050), 5100);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 9100, 500), 9100);
+  ck_assert_uint_eq (tl_waits_since (&ticks, 19000, 500), 15000);
 }
 END_TEST
 
