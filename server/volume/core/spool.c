@@ -61,9 +61,7 @@ answer_by (const struct tl_core *c)
   return since + c->config.deadline / 3;
 }
 
-/* When the moment under way takes too long; NEVER: that changes nothing.  A
- * spool that was left out may recover and hang again before that is recorded.
- */
+/* A spool may recover and hang again before the record has left it out. */
 static uint64_t
 late_at (const struct tl_core *c)
 {

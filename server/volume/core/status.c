@@ -168,8 +168,16 @@ suspended (const struct tl_core *c, struct tl_status *s)
                                       : "error, writes fail");
     return;
   }
+  if (c->role == TL_PRIMARY && unrecorded_awaits_arbiter (c)) {
+    s->suspended = true;
+    snprintf (s->suspended_reason, sizeof s->suspended_reason,
+              "the spool of node %s has failed: writes wait until it works "
+              "again, or until the arbiter answers",
+              c->node);
+    return;
+  }
   s->suspended = c->role == TL_PRIMARY &&
-                 (c->draining || unrecorded_awaits_arbiter (c) ||
+                 (c->draining ||
                   (!decides_alone (c) &&
                    (!(mirroring (c) && c->peer_member) || c->lost_at != 0)));
   if (!s->suspended)

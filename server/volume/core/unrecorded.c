@@ -13,11 +13,12 @@ needs_record (const struct tl_core *c)
          !tl_view_marked (&c->record.view);
 }
 
-/* V3: nothing else is stored while a proposal that cannot be waived is open. */
+/* Do writes wait because nothing else is stored while a proposal is open? */
 bool
 unrecorded_awaits_arbiter (const struct tl_core *c)
 {
-  return needs_record (c) && c->agree.stage == STAGE_ASK;
+  return needs_record (c) && c->agree.stage == STAGE_ASK &&
+         !spool_lets (c, c->spool.changes);
 }
 
 /* Do writes wait until one of the two can be written again?  An answer would
@@ -66,9 +67,9 @@ unrecorded_pump (struct tl_core *c)
                  c->agree.stage == STAGE_STORE_VIEW;
 
   /* The spool has had a third of the deadline too, and the primary waits for an
-   * acknowledgement for a whole one.
+   * acknowledgement for a whole one.  The arbiter's time is not the file's.
    */
-  if (!c->spool.left_out)
+  if (!c->spool.left_out || c->agree.stage == STAGE_ASK)
     c->spool.record_by = 0;
   else if (c->spool.record_by == 0)
     c->spool.record_by = c->now + c->config.deadline / 3;

@@ -35,11 +35,19 @@ add (struct tl_record *record, uint64_t number, uint64_t id)
   record->waived[record->n_waived++].id = id;
 }
 
+/* S6: the proposal keeps a failed spool from being recorded, which requests
+ * wait for.  Beside a member, the end of the session would start a takeover.
+ */
+static bool
+holds_up_spool (const struct tl_core *c)
+{
+  return is_only_member (c) && unrecorded_awaits_arbiter (c);
+}
+
 /* Nobody waits for the proposal: who would is answered first.  The peer has to
  * know of it: so within a session it is asked for again, unless it is all that
  * keeps a partner that was filled from being a member, or is only for the proof
- * of C5.  That must not block a reload that replaces the arbiter.  Nor may it
- * keep a failed spool from being recorded (S6), which requests wait for.
+ * of C5.  That must not block a reload that replaces the arbiter.
  */
 static bool
 may_waive (const struct tl_core *c)
@@ -55,7 +63,7 @@ may_waive (const struct tl_core *c)
   case KIND_PROMOTE:
   case KIND_REMOVE:
   case KIND_JOIN:
-    return (c->phase == PHASE_NONE || waits || proves || c->spool.left_out) &&
+    return (c->phase == PHASE_NONE || waits || proves || holds_up_spool (c)) &&
            c->command.wait != WAIT_AGREED && !c->agree.forced &&
            c->record.n_waived < TL_WAIVED;
   default:
@@ -70,6 +78,7 @@ bool
 waive_proposal (struct tl_core *c)
 {
   struct tl_view view = c->agree.view;
+  bool records_spool = holds_up_spool (c);
 
   if (!may_waive (c))
     return false;
@@ -77,6 +86,9 @@ waive_proposal (struct tl_core *c)
   session_end (c, true, "view %" PRIu64 " is waived", view.number);
   agree_keep (c, KIND_WAIVE);
   add (&c->pending, view.number, view.id);
+  /* At once: the next proposal could come before a record of its own. */
+  if (records_spool)
+    c->pending.spool = random_id (c);
   agree_store (c);
   return true;
 }

@@ -82,10 +82,15 @@ START_TEST (open_join_is_waived)
     ck_assert (!writes (0, 'y'));
     cluster_pass (&c, DEADLINE);
     ck_assert (!r.done);
-    assert_says (status_of (0)->suspended_reason, "is not agreed yet");
+    assert_says (status_of (0)->suspended_reason, "the spool of node a has");
     c.arbiter_up = c.arbiter_mute = k % 2;
     c.arbiter_hold = false;
-    cluster_pass (&c, DEADLINE);
+    c.hold_stores = 1;
+    cluster_run (&c);
+    ck_assert (!r.done);
+    ck_assert_ptr_null (strstr (status_of (0)->suspended_reason, "state file"));
+    c.hold_stores = 0;
+    cluster_store (&c, 0); /* one record is enough */
     ck_assert (r.done && r.core.error == 0 && !status_of (0)->suspended);
     ck_assert_uint_ne (c.nodes[0].spool.moment.id, c.nodes[0].record.spool);
     ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, 0), TL_REFUSED);
@@ -99,5 +104,41 @@ START_TEST (open_join_is_waived)
 }
 END_TEST
 
+/* A primary that left its member would have it promoted. */
+START_TEST (session_with_a_member_stays)
+{
+  spooling_pair (TL_POLICY_ARBITER, 4 * DEADLINE);
+  c.arbiter_up = false;
+  cluster_cut (&c, true);
+  cluster_pass (&c, DEADLINE);
+  ck_assert_uint_eq (c.nodes[0].record.n_waived, 1);
+  c.arbiter_up = c.arbiter_hold = true;
+  cluster_pass (&c, DEADLINE);
+  c.hold_stores = 1;
+  c.arbiter_hold = false;
+  cluster_run (&c); /* the probe is answered */
+  c.hold_stores = 0;
+  c.arbiter_up = false;
+  cluster_pass (&c, DEADLINE / 4);
+  ck_assert_uint_eq (c.nodes[0].record.proposal.n_members, 2);
+
+  c.fail_spools = 1;
+  ck_assert (writes (0, 'x'));
+  cluster_pass (&c, 2 * DEADLINE);
+  ck_assert_int_eq (status_of (0)->spool, TL_SPOOL_FAILED);
+  ck_assert (!s.suspended && writes (0, 'y'));
+  cluster_pass (&c, 4 * DEADLINE);
+  ck_assert (!writes (0, 'z'));
+  assert_says (status_of (0)->suspended_reason, "until the arbiter answers");
+  ck_assert_uint_eq (s.copies, 2);
+  ck_assert_uint_eq (c.nodes[0].record.n_waived, 1);
+  c.arbiter_up = true;
+  cluster_pass (&c, DEADLINE);
+  ck_assert (r.done && r.core.error == 0);
+  cluster_free (&c);
+}
+END_TEST
+
 UNIT_MAIN ("unrecorded", blocked_primary_gives_way,
-           spool_hangs_again_before_it_is_recorded, open_join_is_waived)
+           spool_hangs_again_before_it_is_recorded, open_join_is_waived,
+           session_with_a_member_stays)
