@@ -204,7 +204,8 @@ struct machine {
   struct keeper_model keepers[SERVICES];
   struct brake brake;
   enum power power;
-  bool import_failed; /* its last one */
+  bool import_failed;     /* its last one */
+  bool served_unrecorded; /* T2: there was no room for RECORD_SERVED */
   bool device, serving;
   /* It last served its pools, or had none; and had then failed to for long. */
   uint64_t sound_at, unsound_at;

@@ -97,7 +97,7 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->condition = (struct condition){0};
   machine->brake = (struct brake){0};
   machine->power = POWER_OBEYS;
-  machine->import_failed = false;
+  machine->import_failed = machine->served_unrecorded = false;
   memset (machine->keepers, 0, sizeof machine->keepers);
   memset (machine->writes, 0, sizeof machine->writes);
   memset (machine->zpools, 0, sizeof machine->zpools);

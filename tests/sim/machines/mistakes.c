@@ -31,10 +31,13 @@ any_service (struct sim *sim)
 /* ---- Datasets ---- */
 
 static void
-remove_shares (struct import *import, unsigned unshared, unsigned unmounted)
+remove_shares (struct machine *machine, unsigned p, unsigned unshared,
+               unsigned unmounted)
 {
+  struct import *import = &machine->imports[p];
+
   import->removed |= import->exports & unshared;
-  import->may_restore = false;
+  import->may_restore = machine->served_unrecorded;
   import->exports &= ~unshared;
   import->mounts &= ~unmounted;
 }
@@ -47,7 +50,7 @@ fail_export (struct sim *sim, struct machine *machine, uint64_t until)
     return;
   TRACE (sim, "operator: zpool export fails on %s", machine->name);
   machine->held_until = until;
-  remove_shares (&machine->imports[0], ~0u,
+  remove_shares (machine, 0, ~0u,
                  (unsigned)rng_below (&sim->rng, 1u << SHARES) & ~PLAIN_SHARE);
 }
 
@@ -62,7 +65,7 @@ unmount (struct sim *sim, struct machine *machine, uint64_t until)
     return;
   TRACE (sim, "operator: unmounts share %#x of pool %u on %s", share, p,
          machine->name);
-  remove_shares (&machine->imports[p], share, share);
+  remove_shares (machine, p, share, share);
 }
 
 /* ---- Units ---- */
@@ -115,6 +118,7 @@ fail_takeover (struct sim *sim, struct machine *machine, uint64_t until)
   if (!outages_at_rest (sim, machine) || !outages_whole (sim))
     return;
   TRACE (sim, "fault: imports fail on %s", standby->name);
+  standby->import_failed = false; /* no attempt has awaited a stop yet */
   standby->imports_fail_until =
       sim->now + rng_between (&sim->rng, 20, 90) * SECOND;
   machine_off (sim, machine, "crashes");

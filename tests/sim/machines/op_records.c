@@ -108,11 +108,15 @@ bool
 machine_store (enum record record, uint64_t guid, const char *text)
 {
   char **place = place_of (record, guid);
+  bool full;
 
   process_act (false);
   errno = ENOSPC;
-  if (text && record < RECORD_DISTURBED &&
-      self.machine->records_fail_until > self.sim->now)
+  full = text && record < RECORD_DISTURBED &&
+         self.machine->records_fail_until > self.sim->now;
+  if (record == RECORD_SERVED)
+    self.machine->served_unrecorded = full;
+  if (full)
     return false;
   free (*place);
   *place = text ? strdup (text) : NULL;
