@@ -157,6 +157,14 @@ suspended (const struct tl_core *c, struct tl_status *s)
               c->node);
     return;
   }
+  if (c->role == TL_PRIMARY && unrecorded_awaits_arbiter (c)) {
+    s->suspended = true;
+    snprintf (s->suspended_reason, sizeof s->suspended_reason,
+              "the spool of node %s has failed, and that cannot be recorded "
+              "until the arbiter answers",
+              c->node);
+    return;
+  }
   if (c->role == TL_PRIMARY && spool_refuses (c)) {
     s->suspended = true;
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
@@ -166,14 +174,6 @@ suspended (const struct tl_core *c, struct tl_status *s)
               spool_state (c) == TL_SPOOL_FAILED ? c->node : c->peer.node,
               c->config.spool_freezes ? "freeze, writes wait"
                                       : "error, writes fail");
-    return;
-  }
-  if (c->role == TL_PRIMARY && unrecorded_awaits_arbiter (c)) {
-    s->suspended = true;
-    snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "the spool of node %s has failed: writes wait until it works "
-              "again, or until the arbiter answers",
-              c->node);
     return;
   }
   s->suspended = c->role == TL_PRIMARY &&

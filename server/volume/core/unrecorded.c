@@ -17,8 +17,12 @@ needs_record (const struct tl_core *c)
 bool
 unrecorded_awaits_arbiter (const struct tl_core *c)
 {
-  return needs_record (c) && c->agree.stage == STAGE_ASK &&
-         !spool_lets (c, c->spool.changes);
+  if (c->agree.stage != STAGE_ASK)
+    return false;
+  /* S12: even a spool that works again takes no write under its old id. */
+  if (c->config.spool_required)
+    return c->spool.left_out;
+  return needs_record (c) && !spool_lets (c, c->spool.changes);
 }
 
 /* Do writes wait until one of the two can be written again?  An answer would

@@ -60,9 +60,13 @@ END_TEST
 
 /* Node a is the only member, and has proposed a view with b. */
 static void
-propose_join (void)
+propose_join (bool freezes)
 {
-  spooling_pair (TL_POLICY_ARBITER, DEADLINE / 4);
+  cluster_init (&c, TL_POLICY_ARBITER);
+  c.extra.spool = true;
+  c.extra.spool_lag = DEADLINE / 4;
+  c.extra.spool_required = c.extra.spool_freezes = freezes;
+  cluster_create (&c);
   cluster_crash (&c, 1);
   cluster_pass (&c, 2 * DEADLINE);
   ck_assert_uint_eq (status_of (0)->view.n_members, 1);
@@ -77,7 +81,7 @@ propose_join (void)
 START_TEST (open_join_is_waived)
 {
   for (unsigned k = 0; k < 4; k++) {
-    propose_join ();
+    propose_join (false);
     *(k < 2 ? &c.hold_spools : &c.fail_spools) = 1;
     ck_assert (!writes (0, 'y'));
     cluster_pass (&c, DEADLINE);
@@ -101,6 +105,28 @@ START_TEST (open_join_is_waived)
     ck_assert_int_eq (c.nodes[1].bytes[0], 'y');
     cluster_free (&c);
   }
+}
+END_TEST
+
+START_TEST (spool_recovers_during_an_open_join)
+{
+  propose_join (true);
+  c.hold_spools = 1;
+  ck_assert (!writes (0, 'y'));
+  cluster_pass (&c, DEADLINE);
+  c.hold_spools = 0;
+  cluster_run (&c);
+  ck_assert (!r.done);
+  assert_says (status_of (0)->suspended_reason, "until the arbiter answers");
+  c.arbiter_up = c.arbiter_hold = false;
+  c.fail_stores = 1;
+  cluster_pass (&c, DEADLINE);
+  assert_says (status_of (0)->trouble, "state file");
+  c.fail_stores = 0;
+  cluster_pass (&c, DEADLINE);
+  ck_assert (r.done && r.core.error == 0);
+  ck_assert_ptr_null (strstr (status_of (0)->trouble, "state file"));
+  cluster_free (&c);
 }
 END_TEST
 
@@ -141,4 +167,4 @@ END_TEST
 
 UNIT_MAIN ("unrecorded", blocked_primary_gives_way,
            spool_hangs_again_before_it_is_recorded, open_join_is_waived,
-           session_with_a_member_stays)
+           session_with_a_member_stays, spool_recovers_during_an_open_join)
