@@ -115,7 +115,7 @@ machine_store (enum record record, uint64_t guid, const char *text)
   full = text && record < RECORD_DISTURBED &&
          self.machine->records_fail_until > self.sim->now;
   if (record == RECORD_SERVED)
-    self.machine->served_unrecorded = full;
+    self.machine->served_unrecorded = full && !*place;
   if (full)
     return false;
   free (*place);
