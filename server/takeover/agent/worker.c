@@ -152,6 +152,11 @@ note_attempt (struct watcher *w, const struct attempt_result *result)
   w->turn->share_failed = result->share_failed;
   w->turn->waits = result->waits;
   w->turn->tried = w->turn->primary;
+  /* An attempt that waited for the lock of a move has not failed, and must not
+   * keep the pools from returning (T12).
+   */
+  if (!w->turn->primary && result->obstacle == TL_BECAUSE_NOT_PRIMARY)
+    return;
   w->turn->unserved = !result->done;
   if (!w->turn->unserved) {
     w->served_at = w->now;
