@@ -44,11 +44,14 @@ run_attempt (struct agent *a, const void *input, void *result)
   const struct attempt_input *in = input;
   struct attempt_result *out = result;
   int status;
+  bool stays;
 
   a->options.force = in->flees;
   status = run_worker (a, in->goal);
+  /* If the peer fails after the export, the next attempt serves again. */
+  stays = a->facts.progress.withdrawn && !a->facts.progress.given;
   *out = (struct attempt_result){.done = status != TL_FAILED,
-                                 .in_vain = a->serves_again,
+                                 .in_vain = a->serves_again || stays,
                                  .obstacle = a->obstacle,
                                  .waits = a->waits,
                                  .share_failed = a->share_failed};
