@@ -202,13 +202,6 @@ renew (struct tl_core *c)
   agree_store (c);
 }
 
-void
-spool_renewed (struct tl_core *c)
-{
-  c->spool.left_out = false;
-  c->recheck = true;
-}
-
 /* From now on the node has another spool, or not ANY. */
 void
 spool_replace (struct tl_core *c, bool any)

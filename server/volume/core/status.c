@@ -149,7 +149,9 @@ out_of_sync (const struct tl_core *c)
 static void
 suspended (const struct tl_core *c, struct tl_status *s)
 {
-  if (c->role == TL_PRIMARY && unrecorded_blocks (c)) {
+  if (c->role != TL_PRIMARY)
+    return;
+  if (unrecorded_blocks (c)) {
     s->suspended = true;
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "neither the spool nor the state file of node %s can be written: "
@@ -157,7 +159,7 @@ suspended (const struct tl_core *c, struct tl_status *s)
               c->node);
     return;
   }
-  if (c->role == TL_PRIMARY && unrecorded_awaits_arbiter (c)) {
+  if (unrecorded_awaits_arbiter (c)) {
     s->suspended = true;
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "the spool of node %s has failed, and that cannot be recorded "
@@ -165,7 +167,7 @@ suspended (const struct tl_core *c, struct tl_status *s)
               c->node);
     return;
   }
-  if (c->role == TL_PRIMARY && spool_refuses (c)) {
+  if (spool_refuses (c)) {
     s->suspended = true;
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "the spool of node %s has failed: with on-spool-failure=%s "
@@ -176,10 +178,9 @@ suspended (const struct tl_core *c, struct tl_status *s)
                                       : "error, writes fail");
     return;
   }
-  s->suspended = c->role == TL_PRIMARY &&
-                 (c->draining ||
-                  (!decides_alone (c) &&
-                   (!(mirroring (c) && c->peer_member) || c->lost_at != 0)));
+  s->suspended =
+      c->draining || (!decides_alone (c) &&
+                      (!(mirroring (c) && c->peer_member) || c->lost_at != 0));
   if (!s->suspended)
     return;
   if (c->draining)
