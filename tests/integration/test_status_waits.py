@@ -9,8 +9,8 @@ import time
 from lib import link, pair, spooled
 
 # Seconds.  Heartbeats follow the write during a pause that long, and hide when
-# it arrived; a node notices its own pause at most one TICK late.
-SLOW, TICK = 2, 1
+# it arrived; a node notices its own pause at most a second late.
+SLOW = 2
 DEADLINE = 6  # a heartbeat after 1.5 s
 PARTS = ('node', 'link', 'partner', 'spool')
 
@@ -50,7 +50,7 @@ def write(node, frozen=()):
 
 def was_slow(part, took):
     """What else a busy machine adds is not what counts."""
-    pair.check(took[part] >= 0.9 * (SLOW - TICK), f'{part} was slow: {took}')
+    pair.check(took[part] >= 0.5 * SLOW, f'{part} was slow: {took}')
 
 
 def test_partner_and_link():
