@@ -73,6 +73,8 @@ def test_state_of_an_earlier_pair():
 
 def test_created_apart_and_lost():
     both = apart('')
+    # A dialler that is still pinning the key learns it on the next connection.
+    both.b.wait(connection_state='StandAlone')
     follow(both.a, 'run twinlog discard', both.b)
     follow(both.b, 'run twinlog promote slog0 --force', both.a)
     healthy(both, both.a)
