@@ -154,13 +154,8 @@ note_attempt (struct watcher *w, const struct attempt_result *result)
   w->obstacle = result->obstacle;
   w->turn->share_failed = result->share_failed;
   w->turn->waits = result->waits;
-  w->turn->tried = w->turn->primary;
-  /* An attempt that waited for the lock of a move has not failed, and must not
-   * keep the pools from returning (T12).
-   */
-  if (!w->turn->primary && result->obstacle == TL_BECAUSE_NOT_PRIMARY)
+  if (!tl_takeover_note_attempt (w->turn, result->done, result->obstacle))
     return;
-  w->turn->unserved = !result->done;
   if (!w->turn->unserved) {
     w->served_at = w->now;
     w->retry.pause = 0;

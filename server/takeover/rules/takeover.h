@@ -71,6 +71,12 @@ void tl_takeover_note_role (struct tl_turn *turn,
                             const struct tl_node_facts *node,
                             enum tl_presence was);
 
+/* An attempt to serve has ended, DONE or at OBSTACLE.  False: it does not
+ * count.
+ */
+bool tl_takeover_note_attempt (struct tl_turn *turn, bool done,
+                               enum tl_reason obstacle);
+
 /* Derive the facts of T12, once the others are known. */
 void tl_takeover_note_failure (struct tl_takeover *takeover);
 

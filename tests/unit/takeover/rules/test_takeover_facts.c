@@ -258,9 +258,24 @@ START_TEST (silence_ends_no_turn)
 }
 END_TEST
 
+/* The watcher may reap the attempt before it has seen the handover. */
+START_TEST (move_fails_no_attempt)
+{
+  struct tl_turn turn = {.primary = true, .tried = true};
+
+  ck_assert (!tl_takeover_note_attempt (&turn, false, TL_BECAUSE_NOT_PRIMARY));
+  ck_assert (!turn.tried && !turn.unserved);
+  ck_assert (!tl_takeover_note_attempt (&turn, false, TL_BECAUSE_BUSY));
+  ck_assert (!turn.tried && !turn.unserved);
+  ck_assert (tl_takeover_note_attempt (&turn, false, TL_BECAUSE_NO_DISKS));
+  ck_assert (turn.tried && turn.unserved);
+}
+END_TEST
+
 UNIT_MAIN ("takeover_facts", loss_needs_failed_reads, reset_needs_a_standby,
            namesake_resets_nobody, listing_must_be_current,
            kernel_without_pools, report_is_about_this_pool,
            log_has_left_the_pool, log_was_replaced_by_a_local_disk,
            no_power_off_for_an_unseen_pool, role_stays_with_unknown_pools,
-           hung_zpool_delays_no_fence, silence_ends_no_turn)
+           hung_zpool_delays_no_fence, silence_ends_no_turn,
+           move_fails_no_attempt)
