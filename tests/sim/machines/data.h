@@ -184,7 +184,8 @@ struct machine {
   uint64_t reset_on_disk;           /* ... by the record at the last boot */
   uint64_t self_reset_at;           /* for any reason and volume; 0: never */
   uint64_t locked_until;            /* an export needs a typed passphrase */
-  uint64_t ailing_at; /* when one of its pools last lacked its disks */
+  uint64_t ailing_at;  /* when one of its pools last lacked its disks */
+  uint64_t doubled_at; /* when it last had cause for a reset by T14; 0: never */
 
   /* needed.c */
   uint64_t link_down_at;        /* any of its links, for the last time */

@@ -39,14 +39,17 @@ has_begun_import (const struct process *process)
 static void
 check_reset (struct sim *sim, const struct process *process, enum tl_reason why)
 {
-  const struct machine *actor = process->machine;
+  struct machine *actor = process->machine;
 
   if (why != TL_BECAUSE_DISKS_LOST && has_begun_import (process))
     return;
   if (why == TL_BECAUSE_POOL_BUSY)
     return; /* see needed.c */
   if (why == TL_BECAUSE_POOL_ON_BOTH) {
-    if (!has_second_import (sim, actor))
+    /* The peer can lose its power between the decision and the reset. */
+    if (has_second_import (sim, actor))
+      actor->doubled_at = sim->now;
+    else if (!actor->doubled_at || actor->doubled_at + SECOND < sim->now)
       sim_violate (sim, "T14: %s resets itself without a second import",
                    actor->name);
   } else if (why == TL_BECAUSE_FENCED
