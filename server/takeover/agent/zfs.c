@@ -139,13 +139,7 @@ zfs_import (struct agent *a, struct tl_decision decision)
   const struct tl_pool_facts *facts = &a->pool_facts[p];
   enum tl_result result = TL_RESULT_FAILED;
   bool drops = decision.reason == TL_BECAUSE_LOG_LOST;
-  /* The peer may have imported it since the scan, if it has not handed over, if
-   * it had to be powered off, or if -f is needed without a reservation.
-   */
-  bool exported = facts->label == TL_LABEL_EXPORTED &&
-                  a->facts.node.handed_over && !a->facts.progress.powered_off &&
-                  (decision.step == TL_STEP_IMPORT ||
-                   a->facts.fence == TL_FENCE_RESERVATION);
+  bool exported = tl_takeover_follows_export (&a->facts, decision);
   uint64_t txg = facts->memory.imported_txg;
   struct outcome run;
   int lock;

@@ -148,6 +148,23 @@ import_by_reservation (const struct tl_takeover *t,
   return takeover_fence_next (t, pool);
 }
 
+static bool
+was_handed (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  return pool->label == TL_LABEL_EXPORTED && t->node.handed_over;
+}
+
+/* The peer may have imported it since the scan, if it has not handed over, if
+ * it had to be powered off, or if -f is needed without a reservation.
+ */
+bool
+tl_takeover_follows_export (const struct tl_takeover *t,
+                            struct tl_decision import)
+{
+  return was_handed (t, &t->pools[import.pool]) && !t->progress.powered_off &&
+         (import.step == TL_STEP_IMPORT || t->fence == TL_FENCE_RESERVATION);
+}
+
 /* F6.  A label that says "exported" is not enough after a promotion: the other
  * machine may stand still in the middle of an import.
  */
@@ -156,7 +173,7 @@ import_by_command (const struct tl_takeover *t,
                    const struct tl_pool_facts *pool)
 {
   enum tl_fact there = tl_takeover_peer_has (t, pool);
-  bool handed = pool->label == TL_LABEL_EXPORTED && t->node.handed_over;
+  bool handed = was_handed (t, pool);
 
   if (peer_is_off (t))
     return import_after_power_off (t, pool);

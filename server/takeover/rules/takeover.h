@@ -171,6 +171,10 @@ enum tl_result {
  */
 struct tl_decision tl_takeover_next (const struct tl_takeover *takeover);
 
+/* Z1: is the peer's export the last use of the pool before this IMPORT? */
+bool tl_takeover_follows_export (const struct tl_takeover *takeover,
+                                 struct tl_decision import);
+
 /* The text of the assertion that forbids this step now; NULL if there is none.
  */
 const char *tl_takeover_check (const struct tl_takeover *takeover,
