@@ -1,11 +1,7 @@
 #include "status/saturated.h"
 #include "query/control.h"
-#include "lib/host.h"
-
-#include <stdlib.h>
 
 #define LINE 1024
-#define SLOG_BULK (64ull << 20) /* the default since OpenZFS 2.2.1 */
 
 static bool
 describe (const json_t *node, char line[LINE])
@@ -33,34 +29,12 @@ saturated_show (const json_t *node, FILE *stream)
     fprintf (stream, "    link: %s\n", line);
 }
 
-static void
-warn_of_slog_bulk (json_t *warnings)
-{
-  unsigned long long bytes;
-  char value[32], *end;
-
-  if (!host_line (host_path ("/sys/module/zfs/parameters/zil_slog_bulk"), value,
-                  sizeof value))
-    return;
-  bytes = strtoull (value, &end, 10);
-  if (end != value && bytes < SLOG_BULK)
-    json_array_append_new (
-        warnings,
-        json_sprintf ("zil_slog_bulk is only %llu, so ZFS writes larger "
-                      "commits to the log at low priority; add 'options zfs "
-                      "zil_slog_bulk=%llu' to /etc/modprobe.d/zfs.conf on both "
-                      "machines, for their next boot",
-                      bytes, SLOG_BULK));
-}
-
 void
 saturated_warn (const json_t *node, json_t *warnings)
 {
   char line[LINE];
 
-  if (!describe (node, line))
-    return;
-  json_array_append_new (warnings,
-                         json_sprintf ("the replication link was %s", line));
-  warn_of_slog_bulk (warnings);
+  if (describe (node, line))
+    json_array_append_new (warnings,
+                           json_sprintf ("the replication link was %s", line));
 }

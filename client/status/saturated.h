@@ -10,7 +10,7 @@
 /* The line of the status, if the link was saturated recently. */
 void saturated_show (const json_t *node, FILE *stream);
 
-/* Append the same to WARNINGS, and then a low zil_slog_bulk. */
+/* Append the same to WARNINGS. */
 void saturated_warn (const json_t *node, json_t *warnings);
 
 #endif

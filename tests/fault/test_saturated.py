@@ -3,8 +3,6 @@ compressed frames, configured keys turn compression off, and the commands give
 advice.
 """
 
-import json
-import os
 import re
 
 from lib import pair
@@ -61,15 +59,12 @@ def test_history():
     check_history(both.a, load.history)
 
 
-def check(node, slog_bulk, *options):
+def check(node):
     """The output of `twinlog check`, which succeeds."""
-    root = pair.make_directory()
-    os.makedirs(f'{root}/sys/module/zfs/parameters')
-    with open(f'{root}/sys/module/zfs/parameters/zil_slog_bulk', 'w') as file:
-        print(slog_bulk, file=file)
     words = node.arguments()
-    result = pair.run(['env', f'TWINLOG_SYSROOT={root}', pair.TWINLOG, 'check',
-                       *options, *words[words.index(pair.PLUGIN) + 1:]])
+    result = pair.run(['env', f'TWINLOG_SYSROOT={pair.make_directory()}',
+                       pair.TWINLOG, 'check',
+                       *words[words.index(pair.PLUGIN) + 1:]])
     equal(result.returncode, pair.DONE, f'check: {result.stderr}')
     return result.stdout
 
@@ -78,16 +73,14 @@ def test_advice():
     load = Load(compress='none', deadline=120, arbiter=False)
     a, b = load.both.nodes
     pair.check('link:' not in a.twinlog('status').stdout, 'saturated at once')
-    pair.check('warning' not in check(a, 786432), 'check warns at once')
+    pair.check('warning' not in check(a), 'check warns at once')
     until_saturated(load)
 
     advice = ['use a faster link', 'compress=auto']
     contains(a.twinlog('status', expect=pair.DONE).stdout,
              ['link: saturated', *advice], 'status')
-    contains(check(a, 786432), ['# warning: the replication link was saturated',
-                                'zil_slog_bulk=67108864', *advice], 'check')
-    equal(len(json.loads(check(a, 64 << 20, '--json'))['warnings']), 1,
-          'warnings with a high zil_slog_bulk')
+    contains(check(a), ['# warning: the replication link was saturated',
+                        *advice], 'check')
     seconds = re.search(r'^twinlog_link_saturated_seconds_total\S+ (\S+)',
                         a.twinlog('metrics').stdout, re.M)[1]
     pair.check(float(seconds) >= 3, f'saturated for {seconds} s')
