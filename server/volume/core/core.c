@@ -96,6 +96,18 @@ tl_core_bytes_in_flight (const struct tl_core *c)
 }
 
 bool
+tl_core_mirrors (const struct tl_core *c)
+{
+  return mirroring (c);
+}
+
+bool
+tl_core_resyncs (const struct tl_core *c)
+{
+  return c->resync.active;
+}
+
+bool
 tl_core_peer_is_member (const struct tl_core *c)
 {
   return c->peer_member;

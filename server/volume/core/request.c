@@ -41,7 +41,7 @@ done (struct tl_core *c, struct tl_request *r, int error)
   c->out->done = r;
   c->stamp += r->op == TL_OP_WRITE || r->op == TL_OP_ZERO;
   if (error != 0) {
-    c->counters.failed++;
+    c->counters.failed += !r->front;
     return;
   }
   switch (r->op) {
@@ -283,6 +283,19 @@ request (struct tl_core *c, struct tl_request *r)
 
 /* ---- Answers ---- */
 
+/* R2: a write is a copy of the blocks that it fills.  Not for a member, where a
+ * verify may have found since that one of them differs.
+ */
+static void
+mark_clean (struct tl_core *c, const struct tl_request *r)
+{
+  uint64_t first = (r->offset + TL_BLOCK - 1) / TL_BLOCK;
+  uint64_t end = (r->offset + r->length) / TL_BLOCK;
+
+  if (!c->peer_member && r->op == TL_OP_WRITE && first < end)
+    tl_map_clear (&c->dirty, first, end - first);
+}
+
 /* The peer has applied everything up to tx_acked. */
 void
 requests_acked (struct tl_core *c, uint64_t came, uint64_t took)
@@ -290,7 +303,10 @@ requests_acked (struct tl_core *c, uint64_t came, uint64_t took)
   struct tl_request *r;
 
   while ((r = c->in_flight.first) != NULL && r->sequence <= c->tx_acked) {
+    if (r->op == TL_OP_WRITE)
+      c->last_write_at = c->now; /* its client's next one may wait for this */
     land (c, r);
+    mark_clean (c, r);
     r->landed = came;
     r->took = took;
     if ((is_only_member (c) || c->peer_member) && may_answer (c, r)) {

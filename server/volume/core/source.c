@@ -120,7 +120,7 @@ resync_begin (struct tl_core *c, bool full)
 }
 
 /* How many blocks may be under way.  While clients write their frames are not
- * to queue behind much: a little, or a small part of what they queue behind
+ * to queue behind much: a little, or a part of what they queue behind
  * anyway.
  */
 static uint64_t
@@ -128,7 +128,9 @@ window (const struct tl_core *c)
 {
   uint64_t part = tl_core_bytes_in_flight (c) / TL_BLOCK / FOREGROUND_PART;
 
-  if (c->last_write_at == 0 || c->now >= c->last_write_at + FOREGROUND)
+  /* On a slow link, writes are in flight for longer than FOREGROUND. */
+  if (c->bytes_in_flight == 0 &&
+      (c->last_write_at == 0 || c->now >= c->last_write_at + FOREGROUND))
     return WINDOW;
   if (!mirroring (c))
     return FILLING_WINDOW;

@@ -35,11 +35,11 @@
  */
 #define FILLING_WINDOW 32u
 /* While writes are mirrored: they wait behind it, and 16 KiB take 0.13 ms at 1
- * Gbit/s.  Where the clients themselves have much under way, this part of that:
- * else a resync would never end behind them.
+ * Gbit/s.  Where the clients themselves have much under way, this part of that,
+ * up to WINDOW, which gives the resync a third of the link.
  */
 #define FOREGROUND_WINDOW 4u
-#define FOREGROUND_PART 8u
+#define FOREGROUND_PART 2u
 /* So long a client's write counts as recent. */
 #define FOREGROUND (SECOND / 50)
 
@@ -419,8 +419,9 @@ struct tl_core {
   uint32_t *slots;       /* free ones of kept->writes, NULL: not kept */
   uint32_t n_slots;
   struct list held;
-  uint64_t last_write_at;   /* when a client's write was last sent */
-  bool recheck;             /* held requests may be ready */
+  uint64_t
+      last_write_at; /* when a client's write was last sent or acknowledged */
+  bool recheck;      /* held requests may be ready */
   unsigned parts_in_flight; /* in flight, that entered before they were sent */
   uint64_t bytes_in_flight; /* bytes of clients' writes in flight */
 

@@ -215,6 +215,58 @@ START_TEST (resync_ends_under_load)
 }
 END_TEST
 
+/* Once writes are mirrored, the resync omits the blocks that they fill. */
+START_TEST (mirrored_write_is_a_copy)
+{
+  uint64_t before;
+
+  cluster_init (&c, TL_POLICY_ARBITER);
+  c.extra.resync_rate = 10 * TL_BLOCK; /* a second */
+  begin_alone (0);
+  for (unsigned n = 0; n < 110; n++) {
+    c.link = n > 0;
+    for (unsigned i = 0; i < BLOCKS; i += 2) {
+      cluster_write (&c, 0, &r, i * TL_BLOCK, 1, 'b');
+      cluster_run (&c);
+    }
+    cluster_pass (&c, 10000);
+  }
+  before = status_of (0)->out_of_sync;
+  cluster_write (&c, 0, &r, 12 * TL_BLOCK + 1, 3 * TL_BLOCK - 1, 'c');
+  cluster_run (&c);
+  ck_assert (r.done && r.core.error == 0);
+  ck_assert_uint_eq (status_of (0)->out_of_sync, before - TL_BLOCK);
+  cluster_pass (&c, 4 * DEADLINE);
+  check_equal ();
+  cluster_free (&c);
+}
+END_TEST
+
+/* A client that waits for a slow link is not idle. */
+START_TEST (resync_leaves_room_for_a_slow_write)
+{
+  static struct unit_request held[BLOCKS / 2];
+
+  cluster_init (&c, TL_POLICY_FREEZE);
+  c.extra.resync_rate = 100 * TL_BLOCK; /* a second */
+  cluster_create (&c);
+  cluster_cut (&c, false);
+  for (unsigned i = 0; i < BLOCKS / 2; i++)
+    cluster_write (&c, 0, &held[i], 2 * i * TL_BLOCK, TL_BLOCK, 'a');
+  c.link = c.hold_acks = true;
+  while (status_of (0)->link != TL_LINK_SYNCSOURCE)
+    cluster_pass (&c, 1000);
+  cluster_write (&c, 0, &r, TL_BLOCK, TL_BLOCK, 'b');
+  for (unsigned i = 0; i < 20; i++)
+    cluster_pass (&c, 10000);
+  ck_assert_uint_eq (status_of (0)->sent_bytes_resync, 4 * TL_BLOCK);
+  c.hold_acks = false;
+  cluster_pass (&c, DEADLINE);
+  check_equal ();
+  cluster_free (&c);
+}
+END_TEST
+
 /* A partner that no large frame reaches is left behind once, at the cost of one
  * deadline, and is tried ever more rarely, until it takes data again.
  */
@@ -295,5 +347,6 @@ END_TEST
 UNIT_MAIN ("filling", filling_holds_up_no_write,
            write_outlives_the_copy_under_way, target_stops_while_it_joins,
            view_is_stored_while_the_target_stops, target_stops_at_the_end,
-           resync_ends_under_load, partner_takes_no_data,
+           resync_ends_under_load, mirrored_write_is_a_copy,
+           resync_leaves_room_for_a_slow_write, partner_takes_no_data,
            partner_takes_no_data_continue, member_takes_no_data)
