@@ -15,6 +15,7 @@ WRITES = 15
 LAST = (WRITES - 1) * LARGE
 FREE = WRITES * LARGE
 FLUSH, SMALL = 100, 101
+SECTOR = 512
 RANDOM = random.Random(1)
 
 
@@ -117,7 +118,7 @@ def test_two_clients():
 def test_wait_is_limited():
     """Or a stream of small writes could use up the deadline of large ones."""
     both, client, _ = full_window(deadline=16)
-    pair.wait_for(lambda: flush(client) or both.a.get('ap-in-flight') == WRITES,
+    pair.wait_for(lambda: flush(client) or both.a.get('ap-in-flight') >= WRITES,
                   'all writes are numbered', 30)
     equal(both.a.get('connection-state'), 'Connected', 'the connection')
     both.a.kill()
@@ -144,6 +145,38 @@ def test_writes_fail():
     answers(client, WRITES, [errno.EIO])
 
 
+def test_failure_between_pieces():
+    """G7.  The primary gets no acknowledgement, so the secondary has only the
+    first pieces of a write that does not begin at a block."""
+    both, client, _ = full_window()
+    both.undeafen(both.b)
+    answers(client, WRITES)
+
+    def is_cut():
+        nonlocal old, new
+        old = burst(client)
+        answers(client, WRITES)
+        both.deafen(both.a)
+        new = bytes(byte ^ 1 for byte in old)
+        write(client, 0, SECTOR, new[SECTOR:LARGE * 4])
+        flush(client)
+        if both.a.get('ap-in-flight') > 1:
+            return True
+        both.undeafen(both.a)
+        answers(client, 1)
+    old = new = None
+    pair.wait_for(is_cut, 'a write goes in pieces', 30)
+    both.a.kill()
+    both.b.twinlog('promote')
+    content = both.b.connect().pread(FREE, 0)
+    kinds = [content[at:at + BLOCK] == old[at:at + BLOCK]
+             for at in range(BLOCK, FREE, BLOCK)]
+    edge = BLOCK * (1 + kinds.index(True))
+    check(edge < LARGE * 4, 'the secondary has the whole write')
+    check(content in (old, old[:SECTOR] + new[SECTOR:edge] + old[edge:]),
+          'a block is half written')
+
+
 def test_node_stops():
     both, client, _ = full_window(arbiter=False, on_partner_loss='error')
     both.undeafen(both.b)
@@ -154,4 +187,5 @@ def test_node_stops():
 if __name__ == '__main__':
     pair.main(test_small_write_passes, test_overlaps_keep_their_order,
               test_two_clients, test_wait_is_limited, test_client_leaves,
-              test_peer_is_lost, test_writes_fail, test_node_stops)
+              test_peer_is_lost, test_writes_fail,
+              test_failure_between_pieces, test_node_stops)

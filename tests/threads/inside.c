@@ -27,6 +27,24 @@ inside_squeeze (struct slot *slot)
   slot_leave (slot);
 }
 
+void
+inside_fill_link (struct slot *slot, bool full)
+{
+  struct tl_node *node = slot_enter (slot);
+
+  if (!node)
+    return;
+  tl_lock (node);
+  for (struct tl_conn *conn = node->conns; conn; conn = conn->next)
+    if (!conn->sending) {
+      conn->meter.limits = full;
+      conn->meter.fit = (struct tl_fit){.window = 32 << 10, .left = full};
+      conn->meter.gain = 0;
+    }
+  tl_unlock (node);
+  slot_leave (slot);
+}
+
 /* Somebody reads what comes from the peer, or the loop watches for it. */
 void
 inside_watched (struct test *test, struct slot *slot)
@@ -44,15 +62,13 @@ inside_watched (struct test *test, struct slot *slot)
   slot_leave (slot);
 }
 
-uint64_t
-inside_in_place (struct tl_node *node)
+void
+inside_count (struct test *test, struct tl_node *node)
 {
-  uint64_t n;
-
   tl_lock (node);
-  n = node->writes_in_place;
+  test->in_place += node->writes_in_place;
+  test->in_pieces += node->writes_in_pieces;
   tl_unlock (node);
-  return n;
 }
 
 void

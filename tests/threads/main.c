@@ -38,7 +38,8 @@ usage (FILE *to)
          "  --seed S     what is done (1); threads never repeat exactly\n"
          "  --plain      tls=off, so that the proxy can check each frame\n"
          "  --spool      the nodes have spools, and at times both are stopped\n"
-         "  --bulk       one NBD client sends large writes, which go in place\n"
+         "  --bulk       one NBD client sends large writes, in place or in "
+         "pieces\n"
          "  --keep       leave the directory of the nodes behind\n"
          "\n"
          "Exit status: 0 nothing found, 1 violations, 2 wrong arguments,\n"
@@ -103,8 +104,8 @@ watch_main (void *opaque)
 }
 
 /* Others at the sockets.  Those of the mirror get little room, so that frames
- * leave in parts; at the control sockets some ask, some talk nonsense, some
- * leave before they are answered.
+ * leave in parts, and count as full for half of the time; at the control
+ * sockets some ask, some talk nonsense, some leave before they are answered.
  */
 static void *
 callers_main (void *opaque)
@@ -121,6 +122,7 @@ callers_main (void *opaque)
 
     if (!before_long_stall_ends (test))
       inside_squeeze (slot);
+    inside_fill_link (slot, now_us () / 200000 % 2);
     inside_watched (test, slot);
     slot_call (slot, lines[rng_below (&rng, 4)], rng_percent (&rng, 50));
     pause_ms ((unsigned)rng_between (&rng, 1, 20));
@@ -256,12 +258,15 @@ run (struct test *test, const char *arbiter)
   judge_histories (test);
   if (test->bulk && !test->in_place)
     violation (test, "no write went in place");
+  if (test->bulk && !test->in_pieces)
+    violation (test, "no write went in pieces");
   for (unsigned i = 0; i < CLIENTS; i++)
     history_free (&test->clients[i].history);
   for (unsigned i = 0; i < sizeof names / sizeof *names; i++)
     printf ("%s%s %u", i ? ", " : "", names[i], test->counts[i]);
-  printf ("\nwrites in place %llu\nviolations %u\n",
-          (unsigned long long)test->in_place, atomic_load (&test->violations));
+  printf ("\nwrites in place %llu, in pieces %llu\nviolations %u\n",
+          (unsigned long long)test->in_place,
+          (unsigned long long)test->in_pieces, atomic_load (&test->violations));
   fflush (stdout);
   return atomic_load (&test->violations) ? 1 : 0;
 }

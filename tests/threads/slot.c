@@ -140,7 +140,7 @@ slot_close (struct slot *slot, bool lose)
     pthread_cond_wait (&slot->idle, &slot->lock);
   slot->node = NULL;
   pthread_mutex_unlock (&slot->lock);
-  slot->test->in_place += inside_in_place (node);
+  inside_count (slot->test, node);
   tl_node_close (node);
 
   if (slot->kept && lose && expendable (slot)) {

@@ -130,10 +130,15 @@ int slot_command (struct slot *slot, const char *line, char *text,
 
 /* Let the sockets to the peer take only little at a time. */
 void inside_squeeze (struct slot *slot);
+
+/* Make the meter say that the link is full, so that writes go in pieces; or
+ * that it is not.
+ */
+void inside_fill_link (struct slot *slot, bool full);
 void inside_watched (struct test *test, struct slot *slot);
 
-/* How many writes NODE has read into its store. */
-uint64_t inside_in_place (struct tl_node *node);
+/* Add NODE's writes in place and in pieces to those of TEST. */
+void inside_count (struct test *test, struct tl_node *node);
 
 /* Whoever is let in finds no request inside that began before TIME, when it
  * came, except zeroes of the built-in server's other clients.
@@ -213,7 +218,8 @@ struct test {
   double seconds;
   bool arbiter; /* policy arbiter, else freeze or error */
   bool spool;   /* each node has one, and no RAM that outlives it */
-  bool bulk;    /* mostly one client, whose large writes go in place */
+  bool
+      bulk; /* mostly one client, whose large writes go in place or in pieces */
   const char *directory;
   char arbiter_command[400];
   bool plain; /* tls=off */
@@ -224,8 +230,8 @@ struct test {
   _Atomic bool stop; /* the clients are to end */
   _Atomic bool over; /* so is the watch */
   _Atomic unsigned violations;
-  uint64_t in_place;  /* writes, of the nodes that were closed */
-  unsigned counts[9]; /* what the controller did */
+  uint64_t in_place, in_pieces; /* writes, of the nodes that were closed */
+  unsigned counts[9];           /* what the controller did */
 };
 
 /* How long a request may take, microseconds.  The last part is for a machine

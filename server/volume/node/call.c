@@ -15,6 +15,22 @@
 
 /* ---- Who is inside ---- */
 
+static void
+add_inside (struct tl_node *node, struct tl_inside *inside,
+            struct tl_inside *after)
+{
+  struct tl_inside **link = after ? &after->next : &node->inside_first;
+
+  inside->prev = after;
+  inside->next = *link;
+  if (*link)
+    (*link)->prev = inside;
+  else
+    node->inside_last = inside;
+  *link = inside;
+  inside->linked = true;
+}
+
 void
 tl_call_enter (struct tl_node *node, struct tl_call *call)
 {
@@ -23,14 +39,7 @@ tl_call_enter (struct tl_node *node, struct tl_call *call)
   inside->number = ++node->entered;
   if (!inside->began)
     inside->began = tl_now ();
-  inside->next = NULL;
-  inside->prev = node->inside_last;
-  if (node->inside_last)
-    node->inside_last->next = inside;
-  else
-    node->inside_first = inside;
-  node->inside_last = inside;
-  inside->linked = true;
+  add_inside (node, inside, node->inside_last);
 }
 
 static void
@@ -116,6 +125,20 @@ piece (const struct tl_call *call, uint32_t most)
   return most - (uint32_t)(call->offset % alignment);
 }
 
+void
+tl_call_split (struct tl_node *node, struct tl_call *call,
+               struct tl_call *front, uint32_t most)
+{
+  memcpy (front, call, sizeof *front);
+  front->length = piece (call, most);
+  node->writes_in_pieces += !call->rest;
+  front->front = call->rest = true;
+  add_inside (node, &front->inside, &call->inside);
+  call->offset += front->length;
+  call->payload += front->length;
+  call->length -= front->length;
+}
+
 /* LENGTH, less the zeroes at the end of BYTES, in steps of a cache line.  ZFS
  * fills each log block up to 4 KiB with them.  Some bytes always stay.
  */
@@ -162,7 +185,8 @@ tl_call_cut (struct tl_call *call)
   if (call->op == TL_OP_WRITE && !call->fetch)
     sum (call);
   call->last = call->request.length == call->length;
-  call->request.part = !call->last;
+  call->request.part = !call->last || call->front;
+  call->request.front = call->front;
 }
 
 int

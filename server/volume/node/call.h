@@ -62,7 +62,8 @@ struct tl_call {
   unsigned char *bytes;         /* read: here */
   const unsigned char *payload; /* write: from here */
   struct tl_snapshot *snapshot;
-  uint32_t most; /* bytes of a piece that is read or written; 0: a frame's */
+  uint32_t most;    /* bytes of a piece that is read or written; 0: a frame's */
+  bool front, rest; /* of a write that tl_call_split has split */
 
   /* A write in place, which has one piece: see nbd/in_place.c. */
   tl_fetch *fetch; /* its payload is not read yet; or NULL */
@@ -84,6 +85,13 @@ struct tl_call {
  * does this if nobody has.  Lock held.
  */
 void tl_call_enter (struct tl_node *node, struct tl_call *call);
+
+/* Move at most MOST bytes of CALL, a write that has entered and not begun, into
+ * FRONT.  That has the same deadline, and the same clients wait for it.  Lock
+ * held.
+ */
+void tl_call_split (struct tl_node *node, struct tl_call *call,
+                    struct tl_call *front, uint32_t most);
 
 /* Make the next piece of what is left; it takes no lock. */
 void tl_call_cut (struct tl_call *call);

@@ -110,7 +110,7 @@ struct tl_node {
   unsigned n_wakes;
   uint64_t entered; /* number of the newest request */
   uint64_t applied; /* writes of the peer */
-  uint64_t writes_in_place;
+  uint64_t writes_in_place, writes_in_pieces;
   struct tl_inside *inside_first, *inside_last; /* in order of number */
   unsigned waiting;                             /* calls that have not ended */
   unsigned lone_calls; /* until now, each the only one that waited */

@@ -18,7 +18,7 @@
 struct tl_status_more {
   const struct tl_node_config *config;
   unsigned clients;
-  uint64_t writes_in_place;
+  uint64_t writes_in_place, writes_in_pieces;
   uint64_t resident;         /* bytes */
   unsigned paths;            /* to the peer that work */
   const char *listen, *peer; /* addresses, as the parameters */

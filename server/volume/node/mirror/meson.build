@@ -6,6 +6,7 @@ node_sources += files(
   'dial.c',
   'end.c',
   'features.c',
+  'fit.c',
   'gate.c',
   'joined.c',
   'listen.c',

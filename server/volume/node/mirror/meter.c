@@ -1,5 +1,7 @@
 #include "node/mirror/meter.h"
 
+#include <sys/param.h>
+
 #define SECOND 1000000
 
 /* A sample costs three system calls.  Samples are a multiple of SAMPLE_SENDS
@@ -33,6 +35,12 @@
  */
 #define QUEUE_BYTES (40u << 10)
 #define INTERRUPT_TIME 100
+
+/* Whole writes get a window of what the link carries in two round trips and
+ * SLACK, the time that the nodes may take to refill it.
+ */
+#define SLACK 1500         /* microseconds */
+#define LEAST (192u << 10) /* bytes on the wire */
 
 static uint64_t
 best_rate (const struct tl_meter *meter)
@@ -97,19 +105,22 @@ add_rate (struct tl_meter *meter, uint64_t rate, bool masked)
   meter->probes = meter->masked >= meter->probe;
 }
 
-static struct tl_measured
-measure (struct tl_meter *meter, const struct tl_sample *last)
+static uint64_t
+whole_window (const struct tl_meter *meter)
 {
-  const struct tl_sample *first = &meter->first;
-  uint64_t length = last->now - first->now;
-  uint64_t busy = last->tcp.busy - first->tcp.busy;
-  uint64_t bytes = last->tcp.acked - first->tcp.acked;
-  uint64_t link_wait = last->link_wait - first->link_wait;
-  uint64_t peer_wait = last->peer_wait - first->peer_wait;
+  uint64_t time = 2 * meter->first.tcp.round_trip + SLACK;
+
+  return MAX (meter->rate / 1000 * time / 1000, LEAST);
+}
+
+/* Both return true if the writes have filled the link. */
+static bool
+measure_whole (struct tl_meter *meter, uint64_t bytes, uint64_t busy,
+               uint64_t length, bool peer_is_quick)
+{
   /* A slow peer causes a backlog too, because its kernel delays its ACKs. */
-  bool queued =
-      2 * meter->queued > meter->samples && link_wait >= 2 * peer_wait;
-  bool outruns;
+  bool queued = 2 * meter->queued > meter->samples && peer_is_quick;
+  bool outruns, full;
 
   add_rate (meter, bytes * SECOND / (busy > 1000 ? busy : 1000),
             meter->saved && !queued);
@@ -118,13 +129,48 @@ measure (struct tl_meter *meter, const struct tl_sample *last)
   meter->limits = meter->rate && (queued || outruns);
   meter->overlaps = (queued && 2 * meter->overlapped >= meter->samples) ||
                     (outruns && meter->overlaps);
+  full = meter->rate && queued && bytes >= carried (meter, length) * 3 / 4;
+  meter->fit.left = 0;
+  if (full && meter->overlaps && !meter->probes)
+    tl_fit_whole (&meter->fit, bytes * SECOND / MAX (length, 1), meter->rate,
+                  whole_window (meter));
+  return full;
+}
+
+/* Pieces wait in their window instead of the socket, so they show neither the
+ * rate nor a queue.  Once they no longer fill a link of the known rate, whole
+ * writes must show what has changed.
+ */
+static bool
+measure_pieces (struct tl_meter *meter, uint64_t bytes, uint64_t busy,
+                uint64_t length, bool peer_is_quick)
+{
+  uint64_t most = carried (meter, length);
+  bool full =
+      bytes >= most * 3 / 4 && bytes <= most * 5 / 4 && busy >= length * 3 / 4;
+
+  tl_fit_pieces (&meter->fit, bytes * SECOND / MAX (length, 1), full,
+                 whole_window (meter));
+  return full && peer_is_quick;
+}
+
+static struct tl_measured
+measure (struct tl_meter *meter, const struct tl_sample *last)
+{
+  const struct tl_sample *first = &meter->first;
+  uint64_t length = last->now - first->now;
+  uint64_t bytes = last->tcp.acked - first->tcp.acked;
+  uint64_t link_wait = last->link_wait - first->link_wait;
+  uint64_t peer_wait = last->peer_wait - first->peer_wait;
+  bool full = (meter->fitted ? measure_pieces : measure_whole) (
+      meter, bytes, last->tcp.busy - first->tcp.busy, length,
+      link_wait >= 2 * peer_wait);
+
   meter->gain = bytes ? 100 * meter->saved / bytes : 0;
-  return (struct tl_measured){
-      .end = last->now,
-      .length = length,
-      .bytes = bytes,
-      .saturated = meter->rate && queued && link_wait && !meter->resync &&
-                   bytes >= carried (meter, length) * 3 / 4};
+  return (struct tl_measured){.end = last->now,
+                              .length = length,
+                              .bytes = bytes,
+                              .saturated = full && link_wait && !meter->resync};
 }
 
 bool
@@ -146,6 +192,21 @@ tl_meter_sample (struct tl_meter *meter, const struct tl_sample *sample,
   meter->first = *sample;
   meter->samples = meter->queued = meter->overlapped = 0;
   meter->saved = 0;
-  meter->resync = false;
+  meter->resync = meter->fitted = false;
   return valid;
+}
+
+uint64_t
+tl_meter_window (const struct tl_meter *meter)
+{
+  if (!meter->limits)
+    return UINT64_MAX;
+  return (meter->fit.left ? meter->fit.window : whole_window (meter)) *
+         (100 + meter->gain) / 100;
+}
+
+uint64_t
+tl_meter_piece (const struct tl_meter *meter)
+{
+  return meter->fit.left ? tl_meter_window (meter) / TL_FIT_PIECES : 0;
 }

@@ -8,6 +8,7 @@
 #ifndef TWINLOG_NODE_MIRROR_METER_H
 #define TWINLOG_NODE_MIRROR_METER_H
 
+#include "node/mirror/fit.h"
 #include "resources/tcp.h"
 
 /* The state of the connection right after a send. */
@@ -32,6 +33,7 @@ struct tl_meter {
   bool limits;   /* the link is the limit, or would be without compression */
   bool overlaps; /* it is still sending one frame when the next is ready */
   bool probes;   /* this measurement needs uncompressed traffic */
+  struct tl_fit fit;
 
   /* Since the last sample. */
   unsigned sends;
@@ -43,6 +45,7 @@ struct tl_meter {
   unsigned samples, queued, overlapped;
   uint64_t saved; /* bytes, by compression */
   bool resync;    /* set by whoever queues a chunk */
+  bool fitted;    /* set by whoever applies the window of `fit` */
 
   unsigned measurements; /* in best[0] */
   uint64_t best[2];      /* rate of these, and of the previous series */
@@ -58,5 +61,12 @@ bool tl_meter_sent (struct tl_meter *meter, uint64_t bytes, uint64_t saved);
 /* True if SAMPLE ends a measurement, which is then in MEASURED. */
 bool tl_meter_sample (struct tl_meter *meter, const struct tl_sample *sample,
                       struct tl_measured *measured);
+
+/* Bytes of writes that keep this link full; UINT64_MAX if it is not the limit.
+ */
+uint64_t tl_meter_window (const struct tl_meter *meter);
+
+/* Bytes of a piece for that window; 0 if writes go whole. */
+uint64_t tl_meter_piece (const struct tl_meter *meter);
 
 #endif

@@ -41,6 +41,11 @@ struct tl_nbd_request {
   bool bulk; /* a write that needs room in the window */
   bool lone; /* its client had no other request when it came */
 
+  /* A write that the window has cut goes to the core as its own last piece. */
+  struct tl_nbd_request *whole; /* that this is an earlier piece of; or NULL */
+  unsigned pieces;              /* that have not ended, less one */
+  int piece_error;              /* of the first piece that failed */
+
   size_t size;         /* of this memory */
   uint32_t length;     /* of `data` */
   unsigned char *data; /* what is written, or read; behind this struct */

@@ -96,6 +96,9 @@ tl_nbd_take (struct tl_nbd_client *client, uint32_t length)
     return NULL;
   request->client = client;
   request->length = length;
+  request->whole = NULL;
+  request->pieces = 0;
+  request->piece_error = 0;
   request->data = (unsigned char *)(request + 1);
   client->requests++;
   client->held += request->size;

@@ -40,7 +40,7 @@ struct tl_nbd_list {
 /* See window.c. */
 struct tl_window {
   struct tl_nbd_list waiting; /* of all clients, oldest first */
-  unsigned passed;            /* large writes that the core has */
+  unsigned passed;            /* large writes and pieces in the core */
   struct tl_nbd_list placed;  /* writes in place that have not ended */
   unsigned n_placed;
   uint64_t until; /* time after which no write begins to wait */

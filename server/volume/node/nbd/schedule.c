@@ -201,12 +201,25 @@ is_anything_due (const struct tl_nbd *nbd)
   return nbd->window.waiting.first != NULL;
 }
 
+/* These are not cut again, or a write that overlaps would pass their rest. */
+static void
+drain_window (struct tl_node *node, struct batch *batch)
+{
+  struct tl_nbd_request *request;
+
+  batch->shared = false;
+  while (!node->nbd.postponed &&
+         (request = tl_window_next (node, batch->cost))) {
+    add_piece (batch, request);
+    node->nbd.postponed = batch->cost >= BATCH;
+  }
+}
+
 void
 tl_nbd_schedule (struct tl_node *node)
 {
   struct tl_nbd *nbd = &node->nbd;
   struct batch batch = {.pieces.end = &batch.pieces.first};
-  struct tl_nbd_request *request;
   unsigned idle = 0;
   uint64_t now;
 
@@ -218,11 +231,7 @@ tl_nbd_schedule (struct tl_node *node)
   if (!nbd->slice_end)
     nbd->slice_end = now + SLICE;
   nbd->postponed = now >= nbd->slice_end;
-  /* These go whole, or a write that overlaps would pass their later pieces. */
-  while (!nbd->postponed && (request = tl_window_next (node, batch.cost))) {
-    add_piece (&batch, request);
-    nbd->postponed = batch.cost >= BATCH;
-  }
+  drain_window (node, &batch);
   batch.shared = is_shared (nbd, now);
   while (idle < nbd->n_clients && !nbd->postponed) {
     struct tl_nbd_client *client = nbd->clients;
@@ -231,6 +240,7 @@ tl_nbd_schedule (struct tl_node *node)
     idle = take_turn (client, &batch) ? 0 : idle + 1;
     nbd->postponed = batch.cost >= BATCH;
   }
+  drain_window (node, &batch); /* of writes that have entered it to be cut */
   if (batch.pieces.first)
     begin (node, &batch);
 }
@@ -257,8 +267,8 @@ end (struct tl_nbd_request *request)
   request->client->weight -= weight (request);
   request->client->zeroing -= request->zeroing;
   request->client->reading -= reading (request);
-  tl_window_ended (request);
-  tl_nbd_answer (request);
+  if ((request = tl_window_ended (request)))
+    tl_nbd_answer (request);
 }
 
 /* T11: keep a refused REQUEST unanswered.  The connection stays open, since its

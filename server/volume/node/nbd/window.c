@@ -2,6 +2,10 @@
  * The link keeps the order of the numbers, so a small write then waits behind
  * one window of bytes instead of behind all that the clients have sent.
  *
+ * Where the window is smaller than a write (mirror/fit.c), the oldest write
+ * passes in pieces of whole blocks (G7).  Its rest stays first in the list, so
+ * that whatever overlaps it keeps its order.
+ *
  * A write or zero also waits here while it overlaps a write in place, whose
  * range in the store is still being sent.
  *
@@ -12,16 +16,13 @@
 #include "node/nbd/window.h"
 #include "node/nbd/client.h"
 
-/* So many large writes always pass: one on the wire, and one behind it. */
+#include <sys/param.h>
+
+/* So many writes or pieces always pass: one on the wire, and one behind it. */
 #define ALWAYS 2u
 
-/* The window is what the link carries in two round trips and SLACK, the time
- * that the nodes may take to refill it.
+/* Without a small request for so long, only a resync would gain.  Microseconds.
  */
-#define SLACK 1500         /* microseconds */
-#define LEAST (192u << 10) /* bytes on the wire */
-
-/* Without a small request for so long, nobody would gain.  Microseconds. */
 #define LATELY 10000000
 
 /* Small writes alone can keep the window full.  A large one yields to them for
@@ -34,36 +35,32 @@
  */
 #define PLACED 64u
 
-uint64_t
-tl_window_size (const struct tl_meter *meter)
-{
-  uint64_t time = 2 * meter->first.tcp.round_trip + SLACK;
-  uint64_t wire = meter->rate / 1000 * time / 1000;
-
-  if (!meter->limits)
-    return UINT64_MAX;
-  return (wire > LEAST ? wire : LEAST) * (100 + meter->gain) / 100;
-}
-
-/* Acknowledged writes that wait for the spool take no room. */
-static bool
-may_pass (const struct tl_nbd_request *request, uint64_t batched)
+/* How many bytes of REQUEST, a large write, may pass now.  Acknowledged writes
+ * that wait for the spool take no room.  Lock held.
+ */
+static uint32_t
+allowance (const struct tl_nbd_request *request, uint64_t batched)
 {
   struct tl_node *node = request->client->node;
+  struct tl_conn *conn = tl_conn_session (node);
   uint64_t since = request->call.inside.began; /* 0: it has not waited */
-  const struct tl_conn *conn;
-  bool room;
+  uint32_t length = request->call.length;
+  uint64_t piece, pieces;
 
-  if (node->nbd.window.passed < ALWAYS)
-    return true;
-  tl_lock (node);
-  conn = tl_conn_session (node);
-  room = !conn || node->over ||
-         (since && tl_now () >= since + node->config.deadline / PARTS) ||
-         tl_core_bytes_in_flight (node->core) + batched <
-             tl_window_size (&conn->meter);
-  tl_unlock (node);
-  return room;
+  if (!conn || node->over || !tl_core_mirrors (node->core) ||
+      (request->began >= node->nbd.window.until &&
+       !tl_core_resyncs (node->core)) ||
+      (since && tl_now () >= since + node->config.deadline / PARTS))
+    return length;
+  piece = tl_meter_piece (&conn->meter);
+  conn->meter.fitted |= piece != 0;
+  if (node->nbd.window.passed >= ALWAYS &&
+      tl_core_bytes_in_flight (node->core) + batched + piece / 2 >=
+          tl_meter_window (&conn->meter))
+    return 0;
+  /* Equal pieces, since a short one costs as much as a long one. */
+  pieces = piece ? (length + piece / 2) / piece : 0;
+  return pieces < 2 ? length : (uint32_t)roundup (length / pieces, TL_BLOCK);
 }
 
 /* A flush has no length, and covers only writes that were answered. */
@@ -90,10 +87,15 @@ tl_window_guards (const struct tl_nbd_request *request)
 static bool
 is_full (const struct tl_nbd_request *request, uint64_t batched)
 {
-  const struct tl_window *window = &request->client->node->nbd.window;
+  struct tl_node *node = request->client->node;
+  bool full = node->nbd.window.waiting.first;
 
-  return window->waiting.first ||
-         (request->began < window->until && !may_pass (request, batched));
+  if (!full) {
+    tl_lock (node);
+    full = allowance (request, batched) < request->call.length;
+    tl_unlock (node);
+  }
+  return full;
 }
 
 bool
@@ -122,23 +124,61 @@ tl_window_holds (struct tl_nbd_request *request, bool in_pieces,
   return true;
 }
 
+/* The first LENGTH bytes of REQUEST.  NULL: memory is short.  Lock held. */
+static struct tl_nbd_request *
+cut (struct tl_nbd_request *request, uint32_t length)
+{
+  struct tl_nbd_request *piece = tl_nbd_take (request->client, 0);
+
+  if (!piece)
+    return NULL;
+  piece->type = TL_NBD_CMD_WRITE;
+  piece->zeroing = 0;
+  piece->bulk = true;
+  piece->whole = request;
+  request->pieces++;
+  tl_call_split (request->client->node, &request->call, &piece->call, length);
+  tl_nbd_count (piece);
+  return piece;
+}
+
 struct tl_nbd_request *
 tl_window_next (struct tl_node *node, uint64_t batched)
 {
   struct tl_window *window = &node->nbd.window;
-  const struct tl_nbd_request *request = window->waiting.first;
+  struct tl_nbd_request *request = window->waiting.first, *piece = NULL;
+  uint32_t length;
 
-  if (!request || tl_window_guards (request) ||
-      (request->bulk && !may_pass (request, batched)))
+  if (!request || tl_window_guards (request))
     return NULL;
-  window->passed += request->bulk;
-  return tl_nbd_pop (&window->waiting);
+  if (!request->bulk)
+    return tl_nbd_pop (&window->waiting);
+  tl_lock (node);
+  length = allowance (request, batched);
+  if (length && length < request->call.length)
+    piece = cut (request, length);
+  tl_unlock (node);
+  if (!length)
+    return NULL;
+  window->passed++;
+  return piece ? piece : tl_nbd_pop (&window->waiting);
 }
 
-void
-tl_window_ended (const struct tl_nbd_request *request)
+/* Pieces may end in any order, and each may fail by itself. */
+struct tl_nbd_request *
+tl_window_ended (struct tl_nbd_request *request)
 {
+  struct tl_nbd_request *whole = request->whole ? request->whole : request;
+
   request->client->node->nbd.window.passed -= request->bulk;
+  if (!whole->piece_error)
+    whole->piece_error = request->error;
+  if (request != whole)
+    tl_nbd_give (request);
+  if (whole->pieces--)
+    return NULL;
+  whole->error = whole->piece_error;
+  return whole;
 }
 
 bool

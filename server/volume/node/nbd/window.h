@@ -2,20 +2,18 @@
 #ifndef TWINLOG_NODE_NBD_WINDOW_H
 #define TWINLOG_NODE_NBD_WINDOW_H
 
-#include "node/mirror/meter.h"
 #include "node/nbd/nbd.h"
 
-/* Bytes of writes that keep this link full; UINT64_MAX if it is not the limit.
- */
-uint64_t tl_window_size (const struct tl_meter *meter);
-
 /* REQUEST starts, perhaps IN_PIECES of TL_NBD_PIECE.  True: it waits, until
- * tl_window_next returns it.  BATCHED bytes are about to go to the core.
+ * tl_window_next returns it, perhaps after pieces of it that are requests of
+ * their own.  BATCHED bytes are about to go to the core.
  */
 bool tl_window_holds (struct tl_nbd_request *request, bool in_pieces,
                       uint64_t batched);
 struct tl_nbd_request *tl_window_next (struct tl_node *node, uint64_t batched);
-void tl_window_ended (const struct tl_nbd_request *request);
+
+/* REQUEST has ended.  Returns the request to answer now, or NULL. */
+struct tl_nbd_request *tl_window_ended (struct tl_nbd_request *request);
 
 /* Would REQUEST, a large write, pass at once, and is there room to guard it? */
 bool tl_window_is_open (const struct tl_nbd_request *request);

@@ -58,6 +58,7 @@ fill (void)
   more.nbd = "/run/x.nbd";
   more.compress = true;
   more.writes_in_place = 7;
+  more.writes_in_pieces = 8;
   more.compressed_from = UINT64_C (5) << 33;
   more.compressed_to = 12345;
   more.now = 4000000;
@@ -149,9 +150,11 @@ START_TEST (all_keys_with_their_values)
 
   ck_assert_double_eq (number_of (json_object_get (node, "counters"), "writes"),
                        11);
-  ck_assert_uint_eq (json_object_size (json_object_get (node, "counters")), 13);
+  ck_assert_uint_eq (json_object_size (json_object_get (node, "counters")), 14);
   ck_assert_double_eq (
       number_of (json_object_get (node, "counters"), "writes-in-place"), 7);
+  ck_assert_int_eq (
+      number_of (json_object_get (node, "counters"), "writes-in-pieces"), 8);
   ck_assert (json_is_true (json_object_get (node, "mptcp")));
   ck_assert_double_eq (number_of (node, "paths"), 2);
   ck_assert_str_eq (text_of (node, "listen"), "10.0.0.1:10810,10.0.1.1:10810");
