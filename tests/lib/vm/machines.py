@@ -73,7 +73,9 @@ class Machine:
     kernel = 'vmlinuz'
     initrd = 'initrd'
     disk_format = 'raw'
-    cpu = 'max'
+    # With cmpxchg16b, which Linux 6.12's slab allocator uses, QEMU 7.2 sometimes
+    # puts garbage into EFLAGS, and the guest panics.
+    cpu = 'max,-cx16'
     kernel_options = ''
     ipv6 = False
     network = 'cable'  # the bridge of eth0
