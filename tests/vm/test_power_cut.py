@@ -4,6 +4,7 @@ returned is there.  Then it is the other one's turn.
 
 TWINLOG_POWER_CUTS: how many (2).
 TWINLOG_BULK_CUTS: how many more, with large files that go in place (0).
+TWINLOG_PIECE_CUTS: how many more, while small files overtake large ones (0).
 TWINLOG_DEVICES: those of a and of b, such as "ublkb0 nbd0"; by default the
 first free ones.
 """
@@ -15,13 +16,15 @@ import time
 from lib import pair
 from lib.pair import check, wait_for
 from lib.vm import storage
-from lib.vm.attached import in_place
+from lib.vm.attached import in_pieces, in_place
 from lib.vm.machines import SLOW, Lab
 
 # A takeover waits so long for the next word of the machine that was cut.
 DEADLINE = {'deadline': 10}
+QUEUE = 'zfs_vdev_sync_write_max_active'
 CUTS = int(os.environ.get('TWINLOG_POWER_CUTS', '2'))
 BULK_CUTS = int(os.environ.get('TWINLOG_BULK_CUTS', '0'))
+PIECE_CUTS = int(os.environ.get('TWINLOG_PIECE_CUTS', '0'))
 DEVICES = {name: f'--device /dev/{device}' for name, device
            in zip('ab', os.environ.get('TWINLOG_DEVICES', '').split())}
 
@@ -36,14 +39,44 @@ def write_bulk(machine, number):
     print(f'cut {number}: {in_place(machine) - before} writes in place')
 
 
+def limit(lab, rate):
+    for each in lab.nodes:
+        lab.space.run('tc', 'qdisc', 'replace', 'dev', f'cable-{each.name}',
+                      'root', 'tbf', 'rate', rate, 'burst', '8kb', 'latency',
+                      '2s')
+
+
+def write_beside_bulk(lab, machine, number):
+    """Small files to one dataset and large ones to another, over a full link.
+    The judge finds the large ones through links."""
+    limit(lab, '5mbit')
+    other, bulk = f'tank/other{number}', f'bulk{number}'
+    machine.run(f'echo 3600 >{storage.PARAMETERS}/zfs_txg_timeout &&'
+                f' echo 100 >{storage.PARAMETERS}/{QUEUE} &&'
+                f' zfs create {other} && for n in 0 1 2 3; do'
+                f' ln -s /{other}/{bulk}-$n {storage.DATA}; done &&'
+                ' zpool sync tank')
+    before = in_pieces(machine)
+    storage.start_shared_writer(machine, f'cut{number}')
+    machine.spawn(f'fsync-writer write /{other} {bulk} {storage.RELAY} 4',
+                  '/var/log/bulk')
+    wait_for(lambda: in_pieces(machine) > before + 50, 'writes in pieces', SLOW,
+             0.2)
+    print(f'cut {number}: {in_pieces(machine) - before} writes in pieces')
+
+
 def cut(lab, active, number):
     """One power cut of ACTIVE, at a random moment."""
-    if number > CUTS:
+    if number > CUTS + BULK_CUTS:
+        write_beside_bulk(lab, active, number)
+    elif number > CUTS:
         write_bulk(active, number)
     else:
         storage.write_files(active, f'cut{number}')
     time.sleep(random.random())
     active.power_cut()
+    if number > CUTS + BULK_CUTS:
+        limit(lab, '1gbit')
     survivor = lab.other(active)
     began = time.monotonic()
     storage.fail_over(survivor, DEVICES.get(survivor.name, ''))
@@ -60,7 +93,7 @@ def test_power_cut():
     storage.attach(lab.a, DEVICES.get('a', ''))
     storage.create_pool(lab.a)
     active = lab.a
-    for number in range(1, CUTS + BULK_CUTS + 1):
+    for number in range(1, CUTS + BULK_CUTS + PIECE_CUTS + 1):
         survivor = cut(lab, active, number)
         check(storage.pool_is_healthy(survivor), 'the pool is healthy')
         active.start()

@@ -45,6 +45,11 @@ def in_place(machine):
     return node_status(machine)['counters']['writes-in-place']
 
 
+def in_pieces(machine):
+    """How many writes the node has cut to let small ones pass."""
+    return node_status(machine)['counters']['writes-in-pieces']
+
+
 def kill_node(machine):
     machine.run('kill -9 $(pidof nbdkit) && '
                 'while pidof nbdkit; do usleep 10000; done')
