@@ -28,7 +28,12 @@ class Link(NamedTuple):
 
 LINKS = {'slow': Link('1 Gbit/s, 200 us', 100, 1000),
          'scaled': Link('1 Gbit/s, CPU x 6', 100, 1000, 6),
-         'fast': Link('25 Gbit/s, 20 us', 10, 25000)}
+         'fast': Link('25 Gbit/s, 20 us', 10, 25000),
+         'ten': Link('10 Gbit/s, CPU x 6', 25, 10000, 6)}
+
+# zil_slog_bulk and zfs_vdev_sync_write_max_active, by their mark in the table.
+SETTINGS = {'d': (64 << 20, 10), 'b': (128 << 10, 10), 'q': (64 << 20, 100)}
+BESIDE_LINKS, BESIDE_SIZES = ('slow', 'scaled', 'ten'), (128, 1024)
 
 
 class Load(NamedTuple):
@@ -39,29 +44,36 @@ class Load(NamedTuple):
     depth: int
     writes: int
     data: str = 'random'
+    setting: str = 'd'
 
     def on_zfs(self) -> bool:
-        return self.kind in ('sync', 'names')
+        return self.kind in ('sync', 'names', 'beside')
 
     def words(self) -> str:
         """For `measure` in mirrors-guest."""
+        bulk, active = SETTINGS[self.setting]
         return (f'{self.link.words()} {self.kind} {self.data} {self.kib << 10}'
-                f' {self.depth} {self.writes}')
+                f' {self.depth} {self.writes} {self.link.scale}'
+                f' {bulk} {active}')
 
 
-# In the order in which they run: the pool is made after the direct writes.
+# In the order in which they run: the pool is made after the direct writes, and
+# the last loads change its settings.
 # Over the fast link, several writers would measure the machine's single CPU.
 LOADS = {
     f'{name}-{link}': Load(LINKS[link], *arguments)
     for name, links, *arguments in (
         ('direct-4k', 'slow fast', 'direct', 4, 1, 100),
-        ('mixed', 'slow', 'mixed', 128, 4, 60),
+        ('mixed', 'slow', 'mixed', 128, 4, 200),
         *((f'commit-{kib}k', 'slow fast', 'sync', kib, 1,
            64 if kib < 32 else 32) for kib in SIZES),
         ('commit-names', 'slow fast', 'names', 4, 1, 64),
         ('bulk-real', 'slow scaled', 'sync', 1024, 4, 16, 'real'),
         ('bulk-random', 'slow scaled', 'sync', 1024, 4, 16))
-    for link in links.split()}
+    for link in links.split()} | {
+    f'beside-{kib}k-{setting}-{link}':
+    Load(LINKS[link], 'beside', kib, 4, (32 << 10) // kib, setting=setting)
+    for link in BESIDE_LINKS for kib in BESIDE_SIZES for setting in SETTINGS}
 
 
 def slices(directory: str, count: int) -> list[bytes]:

@@ -5,20 +5,20 @@ import statistics
 from typing import Iterator, NamedTuple
 
 import plot
-from mirrors_loads import LINKS, LOADS, SIZES
+from mirrors_loads import (BESIDE_LINKS, BESIDE_SIZES, LINKS, LOADS, SETTINGS,
+                           SIZES)
 
 NAMES = {'twinlog_ublk': 'twinlog, ublk', 'twinlog_nbd': 'twinlog, NBD',
          'twinlog_ublk_plain': 'twinlog, tls=off',
-         'drbd': 'DRBD', 'iscsi': 'iSCSI mirror', 'nvme': 'NVMe/TCP mirror'}
+         'drbd': 'DRBD', 'iscsi': 'iSCSI mirror', 'nvme': 'NVMe/TCP mirror',
+         'nvme_default': '  16K inline'}
 COLOURS = dict(zip(NAMES, ('#1b6ca8', '#9cc9e8', '#5aa897', '#c2703d',
-                           '#b0b0b0', '#606060')))
+                           '#b0b0b0', '#606060', '#303030')))
 ENCRYPTED = ("Only twinlog's link is encrypted, except with tls=off, which uses"
              ' ublk.')
 
 # By how much a ratio can differ between boots.
 COMMIT_ERROR, BULK_ERROR, DIRECT_ERROR, SMALL_ERROR = 0.02, 0.05, 0.13, 0.25
-# A small write beside bulk varies by up to this factor with NVMe's inline size.
-SMALL_FACTOR = 2.5
 
 
 class Round(NamedTuple):
@@ -75,8 +75,7 @@ def ratio(costs: Costs, set_up: str, column: Column) -> str:
     best = min((column.rounds(costs, name) for name in rivals(costs)),
                key=statistics.median)
     value = round(statistics.median(best) / statistics.median(ours), 2)
-    lead = SMALL_FACTOR if column.field == 'small' else 1 + column.error
-    if value > lead and max(ours) < min(best):
+    if value > 1 + column.error and max(ours) < min(best):
         return f'{value:.2f}+'
     return f'{value:.2f}' + ('-' if value < 1 - column.error else '=')
 
@@ -104,11 +103,55 @@ def measured(costs: Costs, columns: list[Column]) -> list[Column]:
             if all(column.load in loads for loads in costs.values())]
 
 
+class Beside(NamedTuple):
+    """Commits beside bulk, with one setting."""
+    microseconds: float
+    megabytes: float  # of bulk in a second
+    setting: str
+
+
+def best_setting(costs: Costs, set_up: str, kib: int,
+                 link: str) -> Beside | None:
+    """The one with the fastest commits, whatever it costs the bulk."""
+    return min((Beside(Column('', load, 0, 'small').figure(costs, set_up),
+                       Column('', load, 0, as_rate=True).figure(costs, set_up),
+                       setting) for setting in SETTINGS
+                if (load := f'beside-{kib}k-{setting}-{link}')
+                in costs[set_up]), default=None)
+
+
+def beside_table(costs: Costs, link: str) -> Iterator[str]:
+    best = {name: [cell for kib in BESIDE_SIZES
+                   if (cell := best_setting(costs, name, kib, link))]
+            for name in costs}
+    sizes = [kib for kib in BESIDE_SIZES
+             if best_setting(costs, next(iter(costs)), kib, link)]
+    if not sizes:
+        return
+    yield ''
+    yield f'ZFS commit of 8K beside bulk; {LINKS[link].title}'
+    yield ' ' * 18 + ''.join(f'beside {kib}K  '.rjust(20) for kib in sizes)
+    yield ' ' * 18 + '         us   MB/s  ' * len(sizes)
+    for name, cells in best.items():
+        yield f'{NAMES[name]:18}' + ''.join(
+            f'{one.microseconds:11.0f}{one.megabytes:7.0f} {one.setting}'
+            for one in cells)
+    theirs = list(map(min, zip(*(best[name] for name in rivals(costs)))))
+    for name, cells in best.items():
+        if theirs and name not in rivals(costs):
+            yield f'{NAMES[name].replace("twinlog", "  ratio"):18}' + ''.join(
+                f'{rival.microseconds / one.microseconds:11.2f}'
+                f'{one.megabytes / rival.megabytes:7.2f}  '
+                for one, rival in zip(cells, theirs))
+
+
 def tables(costs: Costs) -> list[str]:
     lines = []
     for title, width, columns in TABLES:
         if shown := measured(costs, columns):
             lines += ['', *table(costs, title, width, shown)]
+    for link in BESIDE_LINKS:
+        lines += beside_table(costs, link)
     return [line.rstrip() for line in lines]
 
 

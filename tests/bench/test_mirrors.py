@@ -30,6 +30,20 @@ def test_ratio():
               f'the ratio of {ours}')
 
 
+def test_best_setting():
+    """Each device has its own, and the ratio is to the fastest rival's."""
+    costs = {name: {f'beside-128k-{setting}-scaled':
+                    [mirrors_report.Round(131072 / megabytes, took)]
+                    for setting, (took, megabytes) in zip('dbq', cells)}
+             for name, *cells in (
+                 ('twinlog_nbd', (900, 120), (600, 110), (500, 114)),
+                 ('drbd', (3000, 124), (2000, 124), (3000, 124)),
+                 ('nvme', (3800, 121), (1500, 120), (3800, 121)))}
+    equal([' '.join(line.split()) for line in mirrors_report.tables(costs)[4:]],
+          ['twinlog, NBD 500 114 q', 'DRBD 2000 124 b',
+           'NVMe/TCP mirror 1500 120 b', 'ratio, NBD 3.00 0.95'], 'the table')
+
+
 def test_log_that_was_not_used():
     said = 'LINUX 6.1\nRESULT bulk-real-scaled 6000 12000\nZFS 2.1-1 {}\nDONE'
     equal(mirrors.parse(said.format('ONLINE 2000 0'))[1],
@@ -86,4 +100,5 @@ def test_gain():
 
 
 if __name__ == '__main__':
-    pair.main(test_ratio, test_log_that_was_not_used, test_run, test_gain)
+    pair.main(test_ratio, test_best_setting, test_log_that_was_not_used,
+              test_run, test_gain)

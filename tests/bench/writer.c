@@ -1,20 +1,23 @@
 /* Writes a fixed number of times, and prints the time of a write.  Under qemu
  * -icount shift=0 a nanosecond is an instruction.
  *
- *   bench-writer KIND PATH DATA BYTES DEPTH COUNT
+ *   bench-writer KIND PATH DATA BYTES DEPTH COUNT SCALE
  *
  *   direct  to a device, from DEPTH threads
  *   sync    to a file, from DEPTH threads
  *   mixed   4 KiB to a device at random times, while DEPTH threads write BYTES
+ *   beside  8 KiB to the file PATH.small at random times, beside "sync"
  *   names   creates files in a directory and renames them, COUNT calls in all
  *
  * The file DATA has the bytes to write.  The first round warms up.  Each
- * further one prints the nanoseconds of a write.  With "mixed" these are of
- * the large writes, and the mean nanoseconds of a small one follow.
+ * further one prints the nanoseconds of a write.  With "mixed" and "beside"
+ * these are of the large writes, and the mean nanoseconds of a small one
+ * follow.  SCALE multiplies the pauses between the small ones.
  */
 #include <err.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -29,15 +32,15 @@
 #define SMALL 4096
 #define DATA (8u << 20)    /* bytes */
 #define AREA (1u << 20)    /* bytes: where the writes of one thread spread */
-#define PAUSE_MOST_US 3000 /* before a small write of "mixed" */
+#define PAUSE_MOST_US 3000 /* before a small write */
 
 struct load {
-  int fd;
-  unsigned bytes, depth, count;
+  int fd, small_fd;
+  unsigned bytes, small_bytes, depth, count, scale;
   unsigned char *data;
   pthread_t threads[DEPTH_MOST];
   atomic_uint areas, begun, ended, limit; /* of this round */
-  uint64_t small;                         /* nanoseconds */
+  uint64_t small;                         /* mean nanoseconds */
 };
 
 static uint64_t
@@ -57,9 +60,9 @@ place (unsigned i, unsigned bytes, unsigned within)
 }
 
 static void
-put (const struct load *load, unsigned i, unsigned bytes, off_t offset)
+put (const struct load *load, int fd, unsigned i, unsigned bytes, off_t offset)
 {
-  if (pwrite (load->fd, load->data + place (i, bytes, DATA), bytes, offset) !=
+  if (pwrite (fd, load->data + place (i, bytes, DATA), bytes, offset) !=
       (ssize_t)bytes)
     err (1, "write");
 }
@@ -72,7 +75,7 @@ one_by_one (void *argument)
   off_t area = (off_t)load->areas++ * AREA;
 
   for (unsigned i, n = 0; (i = load->begun++) < load->limit; load->ended++)
-    put (load, i, load->bytes, area + place (n++, load->bytes, AREA));
+    put (load, load->fd, i, load->bytes, area + place (n++, load->bytes, AREA));
   return NULL;
 }
 
@@ -103,19 +106,23 @@ in_threads (struct load *load)
 static void
 mixed (struct load *load)
 {
-  load->limit = UINT32_MAX;
-  load->areas = 1;
-  load->small = 0;
+  uint64_t total = 0;
+  unsigned n = 0;
+
+  load->areas = load->fd == load->small_fd;
   start_threads (load, load->depth);
-  for (unsigned i = 0; i < load->count; i++) {
+  for (;; n++) {
     uint64_t begin;
 
-    usleep ((useconds_t)(random () % PAUSE_MOST_US));
+    usleep ((useconds_t)(random () % (PAUSE_MOST_US * load->scale)));
+    if (n && load->begun > load->limit)
+      break;
     begin = now ();
-    put (load, i, SMALL, place (i, SMALL, AREA));
-    load->small += now () - begin;
+    put (load, load->small_fd, n, load->small_bytes,
+         place (n, load->small_bytes, AREA));
+    total += now () - begin;
   }
-  load->limit = 0;
+  load->small = total / n;
   join_threads (load, load->depth);
 }
 
@@ -157,8 +164,7 @@ measure (struct load *load, void (*run) (struct load *))
     run (load);
     took = now () - took;
     if (round)
-      printf ("%" PRIu64 " %" PRIu64 "\n", took / load->ended,
-              load->small / load->count);
+      printf ("%" PRIu64 " %" PRIu64 "\n", took / load->ended, load->small);
   }
 }
 
@@ -169,26 +175,38 @@ main (int argc, char **argv)
   void (*run) (struct load *) = in_threads;
   int flags = O_WRONLY | O_DIRECT;
 
-  if (argc != 7)
-    errx (2, "usage: bench-writer KIND PATH DATA BYTES DEPTH COUNT");
+  if (argc != 8)
+    errx (2, "usage: bench-writer KIND PATH DATA BYTES DEPTH COUNT SCALE");
   load.bytes = (unsigned)strtoul (argv[4], NULL, 10);
   load.depth = (unsigned)strtoul (argv[5], NULL, 10);
   load.count = (unsigned)strtoul (argv[6], NULL, 10);
-  if (!load.bytes || load.bytes > AREA || !load.depth ||
+  load.scale = (unsigned)strtoul (argv[7], NULL, 10);
+  if (!load.scale || !load.bytes || load.bytes > AREA || !load.depth ||
       load.depth > DEPTH_MOST || !load.count)
     errx (2, "a number is out of range");
   if (strcmp (argv[1], "sync") == 0)
     flags = O_WRONLY | O_SYNC;
   else if (strcmp (argv[1], "mixed") == 0)
     run = mixed;
-  else if (strcmp (argv[1], "names") == 0) {
+  else if (strcmp (argv[1], "beside") == 0) {
+    run = mixed;
+    flags = O_WRONLY | O_SYNC;
+  } else if (strcmp (argv[1], "names") == 0) {
     run = names;
     flags = O_DIRECTORY;
   } else if (strcmp (argv[1], "direct") != 0)
-    errx (2, "KIND is direct, sync, mixed or names");
+    errx (2, "KIND is direct, sync, mixed, beside or names");
   load.data = read_data (argv[3]);
-  load.fd = open (argv[2], flags);
-  if (load.fd == -1)
+  load.fd = load.small_fd = open (argv[2], flags);
+  load.small_bytes = SMALL;
+  if (run == mixed && (flags & O_SYNC)) {
+    char path[PATH_MAX];
+
+    snprintf (path, sizeof path, "%s.small", argv[2]);
+    load.small_fd = open (path, flags);
+    load.small_bytes = 2 * SMALL;
+  }
+  if (load.fd == -1 || load.small_fd == -1)
     err (1, "%s", argv[2]);
   measure (&load, run);
   return 0;
