@@ -73,8 +73,8 @@ class Machine:
     kernel = 'vmlinuz'
     initrd = 'initrd'
     disk_format = 'raw'
-    # With cmpxchg16b, which Linux 6.12's slab allocator uses, QEMU 7.2 sometimes
-    # puts garbage into EFLAGS, and the guest panics.
+    # With cmpxchg16b, which Linux 6.12's slab allocator uses, a guest of
+    # QEMU 7.2 has had garbage in EFLAGS, and panicked.
     cpu = 'max,-cx16'
     kernel_options = ''
     ipv6 = False
