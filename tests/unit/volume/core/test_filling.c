@@ -57,6 +57,8 @@ START_TEST (filling_holds_up_no_write)
   c.link = true;
   cluster_pass (&c, 300000);
   ck_assert_int_eq (status_of (0)->link, TL_LINK_SYNCSOURCE);
+  ck_assert (tl_core_resyncs (c.nodes[0].core));
+  ck_assert (!tl_core_mirrors (c.nodes[0].core));
   /* The target has not been told that it has everything. */
   ck_assert_uint_gt (status_of (1)->out_of_sync, 0);
   c.hold_frames = true;
@@ -71,6 +73,8 @@ START_TEST (filling_holds_up_no_write)
   cluster_pass (&c, 4 * DEADLINE);
   ck_assert_int_eq (c.nodes[1].bytes[0], 'b');
   ck_assert_int_eq (c.nodes[1].bytes[3 * TL_BLOCK], 0);
+  ck_assert (!tl_core_resyncs (c.nodes[0].core));
+  ck_assert (tl_core_mirrors (c.nodes[0].core));
   check_equal ();
   cluster_free (&c);
 }
