@@ -4,8 +4,10 @@
 
 #define LEAST (TL_FIT_PIECES * (12u << 10)) /* bytes of the window */
 
-/* On average, pieces cost bulk one part in COST of its rate. */
-#define COST 96
+/* On average, pieces cost bulk one part in COST of its rate.  One percent is
+ * too little: their headers and the error of a measurement take that much.
+ */
+#define COST 64
 
 /* A machine may stall in any measurement.  So each changes the window by one
  * part in STEP at most, and lowers the rate to keep by one part in DECAY.
