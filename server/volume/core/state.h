@@ -419,9 +419,8 @@ struct tl_core {
   uint32_t *slots;       /* free ones of kept->writes, NULL: not kept */
   uint32_t n_slots;
   struct list held;
-  uint64_t
-      last_write_at; /* when a client's write was last sent or acknowledged */
-  bool recheck;      /* held requests may be ready */
+  uint64_t last_write_at;   /* when a write was last sent or acknowledged */
+  bool recheck;             /* held requests may be ready */
   unsigned parts_in_flight; /* in flight, that entered before they were sent */
   uint64_t bytes_in_flight; /* bytes of clients' writes in flight */
 

@@ -131,8 +131,7 @@ tl_call_split (struct tl_node *node, struct tl_call *call,
 {
   memcpy (front, call, sizeof *front);
   front->length = piece (call, most);
-  node->writes_in_pieces += !call->rest;
-  front->front = call->rest = true;
+  front->front = true;
   add_inside (node, &front->inside, &call->inside);
   call->offset += front->length;
   call->payload += front->length;

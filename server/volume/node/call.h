@@ -62,8 +62,8 @@ struct tl_call {
   unsigned char *bytes;         /* read: here */
   const unsigned char *payload; /* write: from here */
   struct tl_snapshot *snapshot;
-  uint32_t most;    /* bytes of a piece that is read or written; 0: a frame's */
-  bool front, rest; /* of a write that tl_call_split has split */
+  uint32_t most; /* bytes of a piece that is read or written; 0: a frame's */
+  bool front;    /* of a write whose rest is another call */
 
   /* A write in place, which has one piece: see nbd/in_place.c. */
   tl_fetch *fetch; /* its payload is not read yet; or NULL */

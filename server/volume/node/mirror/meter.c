@@ -159,12 +159,14 @@ measure (struct tl_meter *meter, const struct tl_sample *last)
 {
   const struct tl_sample *first = &meter->first;
   uint64_t length = last->now - first->now;
+  uint64_t busy = last->tcp.busy - first->tcp.busy;
   uint64_t bytes = last->tcp.acked - first->tcp.acked;
   uint64_t link_wait = last->link_wait - first->link_wait;
   uint64_t peer_wait = last->peer_wait - first->peer_wait;
-  bool full = (meter->fitted ? measure_pieces : measure_whole) (
-      meter, bytes, last->tcp.busy - first->tcp.busy, length,
-      link_wait >= 2 * peer_wait);
+  bool peer_is_quick = link_wait >= 2 * peer_wait;
+  bool full = meter->fitted
+                  ? measure_pieces (meter, bytes, busy, length, peer_is_quick)
+                  : measure_whole (meter, bytes, busy, length, peer_is_quick);
 
   meter->gain = bytes ? 100 * meter->saved / bytes : 0;
   return (struct tl_measured){.end = last->now,

@@ -43,7 +43,7 @@ struct tl_window {
   unsigned passed;            /* large writes and pieces in the core */
   struct tl_nbd_list placed;  /* writes in place that have not ended */
   unsigned n_placed;
-  uint64_t until; /* time after which no write begins to wait */
+  uint64_t until; /* time after which writes wait only beside a resync */
 };
 
 struct tl_nbd {

@@ -128,6 +128,7 @@ tl_window_holds (struct tl_nbd_request *request, bool in_pieces,
 static struct tl_nbd_request *
 cut (struct tl_nbd_request *request, uint32_t length)
 {
+  struct tl_node *node = request->client->node;
   struct tl_nbd_request *piece = tl_nbd_take (request->client, 0);
 
   if (!piece)
@@ -137,7 +138,9 @@ cut (struct tl_nbd_request *request, uint32_t length)
   piece->bulk = true;
   piece->whole = request;
   request->pieces++;
-  tl_call_split (request->client->node, &request->call, &piece->call, length);
+  if (request->call.length == request->length)
+    node->writes_in_pieces++;
+  tl_call_split (node, &request->call, &piece->call, length);
   tl_nbd_count (piece);
   return piece;
 }
