@@ -133,14 +133,13 @@ ask (struct session *session)
 static void
 end (struct session *session, struct request *request, bool ok)
 {
-  /* A lone client's writes take effect in the order in which it sent them. */
-  bool ordered = ok && request->type == TL_NBD_CMD_WRITE &&
-                 before_long_stall_ends (session->client->test);
-
   if (is_recorded (request))
-    history_end (&session->client->history, request->number,
-                 ordered ? request->start : now_us (), ok,
+    history_end (&session->client->history, request->number, now_us (), ok,
                  request->message + TL_NBD_REQUEST_SIZE);
+  /* A lone client's writes take effect in the order in which it sent them. */
+  if (request->type == TL_NBD_CMD_WRITE)
+    session->client->history.ops[request->number].ordered =
+        before_long_stall_ends (session->client->test);
   request->cookie = 0;
   session->under_way--;
   tell_watch (session);

@@ -45,7 +45,8 @@ struct op {
   uint32_t first, count;
   enum kind kind;
   bool ok;
-  size_t seen; /* read: index of the first of COUNT ids in history.seen */
+  bool ordered; /* it took effect before all that began after it */
+  size_t seen;  /* read: index of the first of COUNT ids in history.seen */
 };
 
 #define NEVER UINT64_MAX
@@ -60,7 +61,9 @@ covers (const struct op *op, uint32_t sector)
 static inline uint64_t
 end_of (const struct op *op)
 {
-  return op->ok ? op->end : NEVER;
+  if (!op->ok)
+    return NEVER;
+  return op->ordered ? op->start : op->end;
 }
 
 struct history {
@@ -218,8 +221,7 @@ struct test {
   double seconds;
   bool arbiter; /* policy arbiter, else freeze or error */
   bool spool;   /* each node has one, and no RAM that outlives it */
-  bool
-      bulk; /* mostly one client, whose large writes go in place or in pieces */
+  bool bulk;    /* mostly one client, with large writes */
   const char *directory;
   char arbiter_command[400];
   bool plain; /* tls=off */
