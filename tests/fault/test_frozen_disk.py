@@ -17,7 +17,7 @@ BOUND = 2.0  # for the end of a node
 def tells(node, *words):
     """Its status names the trouble within the deadline."""
     begin = Duration()
-    pair.wait_for(lambda: all(word in node.get('trouble') for word in words),
+    pair.wait_for(lambda: pair.has_all(node.get('trouble'), words),
                   f'{words} in the trouble of {node.name}', 2 * DEADLINE + 5)
     begin.end().at_most(DEADLINE + 1, 'the trouble')
     node.says(*words)

@@ -38,6 +38,11 @@ def contains(text, words, what):
         check(word.lower() in text.lower(), f'{what}: no {word!r} in {text!r}')
 
 
+def has_all(text, words):
+    """For a TEXT that changes: all WORDS must be in one reading of it."""
+    return all(word in text for word in words)
+
+
 def skip(reason):
     print(f'skipped: {reason}', flush=True)
     raise Skipped(SKIPPED)

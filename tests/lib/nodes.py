@@ -19,7 +19,7 @@ import sys
 import time
 
 from lib import confine
-from lib.checks import SKIPPED, Failure, check, equal, wait_for
+from lib.checks import SKIPPED, Failure, check, equal, has_all, wait_for
 from lib.harness import (TWINLOG, built, die_with_parent, ended_badly,
                          give_directories, pause, run)
 
@@ -305,9 +305,9 @@ class Node:
         answers, the reason is a failed attempt to connect.
         """
         with contextlib.suppress(Failure):
-            wait_for(lambda: all(
-                word.lower() in (self.get('disconnect-reason') or '').lower()
-                for word in words), 'the reason')
+            wait_for(lambda: has_all(
+                (self.get('disconnect-reason') or '').lower(),
+                map(str.lower, words)), 'the reason')
             return
         raise Failure(f'disconnect-reason of {self.name}: no {words} in'
                       f' {self.get("disconnect-reason")!r}')

@@ -15,8 +15,8 @@ import time
 
 from lib import confine
 from lib.checks import (  # noqa: F401
-    PATIENCE, Failure, Skipped, check, contains, equal, not_applicable,
-    requires_program, requires_root, skip, stays, wait_for)
+    PATIENCE, Failure, Skipped, check, contains, equal, has_all,
+    not_applicable, requires_program, requires_root, skip, stays, wait_for)
 from lib.harness import (  # noqa: F401
     BUILD, SOURCE, TWINLOG, address, built, clean_up, die_with_parent,
     free_port, main, make_directory, nodes_directory, pause, run, show_logs,

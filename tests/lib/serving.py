@@ -208,9 +208,9 @@ def read(machine, path):
 
 
 def reports(machine, service, *texts):
-    pair.wait_for(lambda: all(
-        text in read(machine, f'/run/twinlog-slog0.{service}-health')
-        for text in texts), f'{service} reports {texts}', WAIT)
+    path = f'/run/twinlog-slog0.{service}-health'
+    pair.wait_for(lambda: pair.has_all(read(machine, path), texts),
+                  f'{service} reports {texts}', WAIT)
 
 
 def prepared():
