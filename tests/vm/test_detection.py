@@ -1,12 +1,14 @@
 """With the default deadline and a direct cable, a dead machine is noticed by
 probes, and a slow one keeps its pools.  The host must be otherwise idle.
 
+TWINLOG_ROUNDS: cuts of test_dead with each kind of link (1).
 TWINLOG_LOAD_SECONDS: how long test_slow lasts (600).
 """
 
 import itertools
 import os
 import random
+import statistics
 import time
 
 from lib import pair
@@ -16,6 +18,7 @@ from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 
+ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '1'))
 SECONDS = int(os.environ.get('TWINLOG_LOAD_SECONDS', '600'))
 STALL = 3  # seconds
 
@@ -35,15 +38,38 @@ def await_probes(service):
     wait_for(armed, 'the probes count', SLOW, 3)
 
 
+def cut(service, link):
+    """The seconds of each part of the pause, and of the client's pauses."""
+    service.site.has_switch = link == 'switch'
+    takeover.await_ready(service.active)
+    await_probes(service)
+    parts = service.pull_the_plug(f'cut with a {link}')
+    pauses = service.load.pauses(service.counts)
+    equal(bool(service.logged(service.active, 'seems dead')), link == 'cable',
+          f'a takeover before the deadline, with a {link}')
+    service.restart_standby()
+    return parts | {f'the whole pause, NFSv{version}': seconds
+                    for version, seconds in pauses.items()}
+
+
+def print_table(link, cuts):
+    print(f'With a {link}: minimum, median and maximum of {len(cuts)} cuts')
+    for part in cuts[0]:
+        seconds = [one.get(part, 0) for one in cuts]
+        print(f'  {part:<28}{min(seconds):6.1f}'
+              f'{statistics.median(seconds):6.1f}{max(seconds):6.1f}')
+
+
 def test_dead():
     service = new_service()
-    for number in (1, 2):
-        takeover.await_ready(service.active)
-        await_probes(service)
-        service.pull_the_plug(f'cut {number}')
-        check(service.logged(service.active, 'seems dead'),
-              'the standby has waited for the deadline')
-        service.restart_standby()
+    cuts = {'cable': [], 'switch': []}
+    for number in range(ROUNDS):
+        # The order alternates, so that each machine is cut with each link.
+        for link in sorted(cuts, reverse=number % 2 == 1):
+            cuts[link].append(cut(service, link))
+    for link, parts in cuts.items():
+        print_table(link, parts)
+    service.site.has_switch = False
     await_probes(service)
     service.begin('the standby loses its power')
     service.standby.power_cut()

@@ -153,7 +153,7 @@ class Server(debian.Machine):
             if self.process is not None:
                 self.note('loses its power')
             super().power_cut()
-        self.lab.other(self).cable_carrier(False)
+        self.lab.other(self).cable_carrier(self.lab.has_switch)
 
     def await_reset(self, count):
         """Until it has reset itself COUNT times in all."""
@@ -246,6 +246,7 @@ class Site(debian.Lab):
     share = f'sharenfs=rw=@{nfs.NETWORK},no_root_squash'
     parameters = {}  # of the volume, where the site needs others than usual
     host_names = ('a', 'b')
+    has_switch = False  # in the replication link; it hides a power cut
     replication = {'a': '10.0.0.1', 'b': '10.0.0.2'}
 
     def __init__(self, disks=3, memory=1024, target=None, **keywords):

@@ -336,7 +336,7 @@ class Service:
         return said
 
     def pull_the_plug(self, name):
-        """Of the active machine; print the parts of the pause."""
+        """Of the active machine; print and return the parts of the pause."""
         self.begin(name)
         self.active.power_cut()
         done = self.moves()
@@ -354,6 +354,7 @@ class Service:
         print(f'{name}: served after {total:.1f} s with deadline={deadline:g}: '
               + ', '.join(f'{part} {seconds:.1f}'
                           for part, seconds in parts.items()), flush=True)
+        return parts
 
     def restart_standby(self, **keywords):
         began = time.monotonic()
