@@ -2,7 +2,7 @@
 # The checks of scripts/run-tests that are not tests of a suite. To be sourced;
 # the caller sets ROOT.
 
-LAST_RELEASE=fa7bcc1f
+LAST_RELEASE=4e0041d2
 
 # configure DIR [MESON OPTION...]: afterwards meson's list of tests is current.
 # Only --reconfigure finds the libraries that were installed in the meantime.

@@ -13,7 +13,7 @@ BUDGETS = {'default': 15, 'ci': 50, 'release': 150, 'soak': 720}  # minutes
 INCLUDED = {'default': ('quick',), 'ci': ('quick', 'default')}
 
 # When the release before the last was committed, in UTC.
-STALE_BEFORE = '2027-01-01T21:45'
+STALE_BEFORE = '2027-01-04T11:50'
 
 # The machine that the budgets are for.
 CPUS = 1.8  # of its two cores; the rest is CPU time that no job accounts for
