@@ -34,7 +34,7 @@ def only_warns(service):
     service.stays()
     for machine in service.site.nodes:
         machine.run(printed.examples(
-            'twinlog-releases', 'Taking over from a hung server')[0] + 'sync')
+            'twinlog-recovery', 'A machine hangs')[0] + 'sync')
     takeover.await_ready(service.active)
 
 

@@ -1,5 +1,5 @@
 """Every NFS operation that changes something, right before a power cut: what
-the other machine has of it after the takeover must be what twinlog-results(7)
+the other machine has of it after the takeover must be what twinlog-internals(7)
 says, neither less nor more.
 
 A later commit would hide an operation that nfsd has not committed.  So an
@@ -22,7 +22,7 @@ from lib.vm.operations import (NEW, OPERATIONS, SET_TIME, USER, VERSIONS,
                                files_for, on_open)
 
 PROGRAM = Path(pair.BUILD, 'tests/vm/file-calls')
-MANUAL = Path(pair.SOURCE, 'man/twinlog-results.pod')
+MANUAL = Path(pair.SOURCE, 'man/twinlog-internals.pod')
 RESERVE = f'{storage.PARAMETERS}/zfs_fallocate_reserve_percent'
 SAFE = 'sync=always xattr=dir'
 # A dataset's properties while it gets its files, and the changes after that.
@@ -254,7 +254,7 @@ def print_table(results):
 def table_of_manual(zfs):
     """The result of each case.  NFS `4` is 4.1 and 4.2, and OpenZFS `2.3` is
     that release and the later ones; the last row that fits is valid."""
-    section = MANUAL.read_text().partition('=head2 Every NFS operation')[2]
+    section = MANUAL.read_text().partition('=head1 EVERY NFS OPERATION')[2]
     rows = re.search(r'^ Operation .*\n((?: .*\n)+)', section, re.M)[1]
     expected = dict.fromkeys(CASES, 'kept')
     if logs_fallocate(zfs):  # the only row of 2.4, whose fix 2.3 got later

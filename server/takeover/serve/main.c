@@ -24,7 +24,7 @@ static const char usage[] =
     "Runs the services that FILE configures with serve-address= and "
     "serve-nfs=.\n"
     "The units of twinlog-serving@VOLUME.target call this; see "
-    "twinlog-internals(7).\n"
+    "twinlog-services(7).\n"
     "\n"
     "  check           print why the services could not start on this machine\n"
     "  start-address   add the floating addresses, and announce them\n"
