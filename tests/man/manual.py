@@ -32,9 +32,16 @@ def run(*command):
 
 
 def sections():
-    """The section of the manual that each page is installed in."""
+    """The section of the manual that each page belongs to."""
     return dict(re.findall(r"^  '([a-z.-]+)': '(\d)'",
                            source('man/meson.build'), re.MULTILINE))
+
+
+def developer_pages():
+    """The pages that are not installed."""
+    listed = re.search(r'^developer_pages = {(.*?)}', source('man/meson.build'),
+                       re.MULTILINE | re.DOTALL)
+    return set(re.findall(r"'([a-z-]+)':", listed[1]))
 
 
 def links():
