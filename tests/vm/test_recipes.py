@@ -3,7 +3,8 @@ ordering of earlier releases.  Writes that were acknowledged but never flushed
 survive a power cut.  Then twinlog check must name the servers' unsafe settings.
 
 test_later: the recipes that add NFS and a key file to a pair that has a pool.
-test_pools: the recipe for a second pool on the volume.
+test_pools: the recipe for a second pool on the volume, and those that apply
+from the next boot.
 """
 
 from lib import pair, printed
@@ -146,6 +147,27 @@ def logs_are_partitions(machine):
                     f' grep -E "{storage.VOLUME}-part{number} +ONLINE"')
 
 
+def tune(machine):
+    machine.run(printed.examples('twinlog-guide',
+                                 'Many writers of large blocks')[0])
+    for unit in (f'twinlog@{storage.VOLUME}', 'twinlog-tables-'):
+        folder = f'/etc/systemd/system/{unit}.service.d'
+        machine.run(f'mkdir -p {folder}')
+        machine.write(f'{folder}/override.conf',
+                      printed.examples('twinlog-guide', 'THE UNITS')[1])
+    machine.run('sync -f /etc')
+
+
+def is_tuned(machine):
+    equal(machine.text(f'cat {storage.PARAMETERS}/'
+                       'zfs_vdev_sync_write_max_active'), '100', 'the queue')
+    node = machine.text(f'systemctl show -P MainPID twinlog@{storage.VOLUME}')
+    contains(machine.text(f'cat /proc/{node}/cgroup'), '/system.slice/',
+             "the node's cgroup")
+    equal(machine.text(f'cut -d " " -f 19 /proc/{node}/stat'), '0',
+          "the node's nice value")
+
+
 def test_pools():
     """The partitions survive a takeover, and return on a blank volume."""
     site = takeover.install(Site(disks=4))
@@ -158,6 +180,7 @@ def test_pools():
         'twinlog-guide', 'Several pools on one volume')[0])
     a.wait(f'twinlog check {storage.VOLUME}')
     logs_are_partitions(a)
+    tune(a)
 
     write_through.hold_txgs(a)
     a.run('echo acknowledged | dd of=/vault/file conv=fsync status=none')
@@ -173,6 +196,7 @@ def test_pools():
     takeover.await_service(b)
     a.start()
     takeover.await_pair(b)
+    is_tuned(a)
     takeover.await_state(b, 'WriteBack')
     logs_are_partitions(b)
     equal(takeover.pools(b), dict.fromkeys(POOLS, 'ONLINE'), 'the pools')
