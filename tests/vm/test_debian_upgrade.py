@@ -97,6 +97,9 @@ def test_upgrade_and_removal():
     storage.detach(lab.b)
     for machine in lab.nodes:
         remove(machine)
+    # The last node has saved the volume, which a purge would keep.
+    lab.b.run(f'rm {KEPT[1]}.saved')
+    for machine in lab.nodes:
         purge(machine)
     storage.more_files(lab.b, 'without twinlog')
     lab.b.power_cut()
