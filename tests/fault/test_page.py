@@ -130,7 +130,8 @@ def moves(page, site):
 
 def test_failover():
     with cockpit.cockpit_files() as files:
-        site = alerts.Site(deadline=5, spool=True).start()
+        # The takeover is to leave the only copy in RAM.
+        site = alerts.Site(deadline=5, spool=True, write_through='off').start()
         a, b = site.nodes
         said = (b.root / 'said').stat()  # the session copies it to its journal
         b.stop_agent()
