@@ -154,7 +154,7 @@ def tune(machine):
         folder = f'/etc/systemd/system/{unit}.service.d'
         machine.run(f'mkdir -p {folder}')
         machine.write(f'{folder}/override.conf',
-                      printed.examples('twinlog-guide', 'THE UNITS')[1])
+                      printed.examples('twinlog-guide', 'THE UNITS')[-1])
     machine.run('sync -f /etc')
 
 
