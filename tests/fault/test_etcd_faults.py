@@ -1,5 +1,4 @@
-"""twinlog-arbiter-etcd while etcd fails, refuses, or has lost its data; and the
-figures of twinlog-results(7).
+"""twinlog-arbiter-etcd while etcd fails, refuses, or has lost its data.
 
 TWINLOG_ROUNDS: power cuts in test_power_cuts (10).  TWINLOG_VOLUMES: volumes in
 test_many (100).

@@ -295,8 +295,7 @@ class Node:
         """Wait for a line with all WORDS, whatever the case, after the first
         SINCE characters: it comes a moment after the status has changed.
         """
-        wait_for(lambda: any(all(word.lower() in line.lower()
-                                 for word in words)
+        wait_for(lambda: any(has_all(line.lower(), map(str.lower, words))
                              for line in self.log_lines(since)),
                  f'a line with {words} in the log of {self.name}', seconds)
 
